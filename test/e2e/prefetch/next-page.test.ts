@@ -51,7 +51,7 @@ test("the files of a linked page come from a peer before the click, and from the
   await page.evaluate(() =>
     document.body.append(Object.assign(document.createElement("a"), { href: "/assets/late" })),
   );
-  const [used, unused] = ["app.js load.js model.glb", "next.html changing.glb named.bin late.html late.glb"];
+  const [used, unused] = ["app.js load.js model.glb", "changing.glb named.bin late.glb"];
   const expected = sizeOf(`${used} ${unused}`);
   const before = await waitForStats(reader, ({ prefetchedBytes = 0 }) => prefetchedBytes >= expected);
   assert.deepEqual([before.prefetchedBytes, assetRequests(), reader.console], [expected, [], []]);

@@ -8,6 +8,7 @@ import {
   MAX_RESOURCES,
 } from "../content/limits.ts";
 import { formatResource, joinManifest, pieceBytesFor, pieceCount } from "../content/manifest.ts";
+import { formatRoutes } from "../content/routes.ts";
 import { DiskPace } from "../platform/node/disk-pace.ts";
 import { listFiles } from "../platform/node/list-files.ts";
 import type { ListedFile } from "../platform/node/listed-file.ts";
@@ -15,8 +16,9 @@ import { parseInclusion } from "../platform/node/published-names.ts";
 import type { Terminal } from "./command.ts";
 import { hashResource } from "./file-hashes.ts";
 import type { HashCache } from "./hash-cache.ts";
-import { type PartFile, splitManifest } from "./manifest-split.ts";
+import { type PartFile, splitManifest, splitRoutes } from "./manifest-split.ts";
 import { startProgress } from "./progress.ts";
+import { findRoutes, type Scans, type SiteRoutes } from "./routes/route-table.ts";
 import { isPlaylist, Playlists } from "./watch/playlists.ts";
 
 export interface PublishedFolder {
@@ -36,7 +38,10 @@ export interface BuildOptions extends PublishedFolder {
   readonly omitIdentity?: string | undefined;
   /** With more files than this, the manifest is split. By default it never is. */
   readonly splitAbove?: number | undefined;
+  /** Parts are published with the manifest, so the route table goes there, where a visitor without peers never loads it. */
+  readonly hasPartsFolder?: boolean;
   readonly cache?: HashCache | undefined;
+  readonly scans?: Scans;
   /** Set for a folder that is being written to. Without it, a file that cannot be hashed is an error. */
   readonly uploads?: Uploads | undefined;
   readonly limits?: Partial<BuildLimits>;
@@ -59,10 +64,13 @@ interface BuildPlan {
   readonly totalBytes: number;
 }
 
-export interface BuiltManifest extends BuildPlan {
+export interface BuiltManifest extends BuildPlan, Pick<SiteRoutes, "nextPageBytes"> {
   /** The manifest, or the index of its parts. */
   readonly text: string;
   readonly parts: readonly PartFile[];
+  readonly routeParts: readonly PartFile[];
+  /** The route table was too large to be in the manifest itself. */
+  readonly lacksRoutes: boolean;
   readonly pieces: number;
   /** How many of the files were not in the cache. */
   readonly hashedFiles: number;
@@ -113,12 +121,19 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
 
   const paths = files.map(({ path }) => path);
   const parts = isSplit ? splitManifest(paths, lines) : [];
-  const text = joinManifest({ base, parts }, isSplit ? [] : lines);
+  const { rows, nextPageBytes } = await findRoutes(files, base, options.scans);
+  const routeParts = isSplit || options.hasPartsFolder ? splitRoutes(rows) : [];
+  const routes =
+    routeParts.length > 0 ? routeParts.map(({ from, id }) => ({ from, id })) : inlineRoutes(rows);
+  const text = joinManifest({ base, parts, routes }, isSplit ? [] : lines);
   if (text.length > limits.manifestBytes || parts.length > MAX_PARTS)
     throw tooLarge(`The manifest would be over ${limits.manifestBytes} bytes`, isSplit);
   return {
     text,
     parts,
+    routeParts,
+    lacksRoutes: rows.length > 0 && !routes,
+    nextPageBytes,
     ...planFor(files),
     pieces: piecesOf(files),
     hashedFiles: hashed.size,
@@ -126,6 +141,14 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
     skippedLinks,
     privateNames,
   };
+}
+
+/** Every visitor loads a table that is in the manifest, so a larger one is left out. */
+const MAX_INLINE_ROUTES_BYTES = 250_000;
+
+function inlineRoutes(rows: SiteRoutes["rows"]): unknown {
+  const text = formatRoutes(rows);
+  return rows.length > 0 && text.length <= MAX_INLINE_ROUTES_BYTES ? JSON.parse(text) : undefined;
 }
 
 export async function listFolder(

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { forEachConcurrently } from "../base/concurrency.ts";
 import { minute } from "../base/time.ts";
 import { parseManifest } from "../content/manifest.ts";
-import { PARTS_FOLDER, partPath } from "../content/manifest-parts.ts";
+import { PARTS_FOLDER, parseParts, partPath } from "../content/manifest-parts.ts";
 import { FileChanges, precompressedNames } from "./file-changes.ts";
 import type { BuiltManifest } from "./manifest-builder.ts";
 import { unwritable } from "./output-file.ts";
@@ -24,8 +24,9 @@ export function manifestLocations(location: string): string[] {
  */
 export async function saveManifest(
   location: string,
-  { text, parts, newestMs }: Pick<BuiltManifest, "text" | "parts" | "newestMs">,
+  { text, newestMs, ...built }: Pick<BuiltManifest, "text" | "parts" | "routeParts" | "newestMs">,
 ): Promise<boolean> {
+  const parts = [...built.parts, ...built.routeParts];
   const folder = dirname(location);
   const previous = await partIdsOf(location);
   if (parts.length > 0)
@@ -77,14 +78,15 @@ async function removeOldParts(
 /** Enough for the fields before `parts`. */
 const HEAD_BYTES = 4096;
 
-/** Empty for a file that is not an index. */
+/** Empty for a file that names no parts. */
 async function partIdsOf(location: string): Promise<ReadonlySet<string>> {
   try {
     if (!(await stat(location)).isFile()) return new Set();
     const handle = await open(location);
     const { buffer } = await handle.read(Buffer.alloc(HEAD_BYTES)).finally(() => handle.close());
-    if (!buffer.includes('"parts":')) return new Set();
-    return new Set(parseManifest(await readFile(location, "utf8")).parts?.map(({ id }) => id));
+    if (!/"(parts|routes)":/.test(buffer.toString())) return new Set();
+    const { parts = [], routes } = parseManifest(await readFile(location, "utf8"));
+    return new Set([...parts, ...(Array.isArray(routes) ? parseParts(routes) : [])].map(({ id }) => id));
   } catch {
     return new Set();
   }

@@ -3,10 +3,15 @@ import { summarizeNames } from "../platform/node/published-names.ts";
 import type { BuiltManifest } from "./manifest-builder.ts";
 
 /** Sentences on what a manifest leaves out although nobody excluded it. */
-export function omissions({ skippedLinks, privateNames }: BuiltManifest, directory: string): string[] {
+export function omissions(
+  { skippedLinks, privateNames, lacksRoutes }: BuiltManifest,
+  directory: string,
+): string[] {
   return [
     skippedLinks > 0 && `Skipped ${skippedLinks} symbolic link(s) that point outside ${directory}.`,
     privateNames.length > 0 &&
       `Excluded as private: ${someOf(summarizeNames(privateNames))}; --include lists them.`,
+    lacksRoutes &&
+      `The route table is too large, so no page is prefetched; pass --split, or an --out in ${directory}.`,
   ].filter((sentence) => sentence !== false);
 }

@@ -3,6 +3,8 @@ import type { ContentId } from "../base/ids.ts";
 import { scramble } from "../base/rendezvous.ts";
 import { joinManifest } from "../content/manifest.ts";
 import type { ManifestPart } from "../content/manifest-parts.ts";
+import { formatRoutes } from "../content/routes.ts";
+import type { SiteRoutes } from "./routes/route-table.ts";
 
 export interface PartFile extends ManifestPart {
   readonly bytes: Buffer;
@@ -39,13 +41,24 @@ export function splitManifest(paths: readonly string[], lines: readonly string[]
       ends.push(best);
       continue;
     }
-    const bytes = Buffer.from(joinManifest({ base: undefined }, lines.slice(start, end)));
-    const id = createHash("sha256").update(bytes).digest("hex") as ContentId;
-    parts.push({ from: start === 0 ? "" : (paths[start] as string), id, bytes });
+    const text = joinManifest({ base: undefined }, lines.slice(start, end));
+    parts.push(partFile(start === 0 ? "" : (paths[start] as string), text));
     start = end;
     ends.pop();
   }
   return parts;
+}
+
+const ROUTES_PER_PART = 200;
+
+export function splitRoutes(rows: SiteRoutes["rows"]): PartFile[] {
+  return rows.flatMap(([key], at) =>
+    at % ROUTES_PER_PART === 0 ? partFile(key, formatRoutes(rows.slice(at, at + ROUTES_PER_PART))) : [],
+  );
+}
+
+function partFile(from: string, text: string): PartFile {
+  return { from, id: createHash("sha256").update(text).digest("hex") as ContentId, bytes: Buffer.from(text) };
 }
 
 const SLASH = "/".charCodeAt(0);

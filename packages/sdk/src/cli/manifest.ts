@@ -4,6 +4,7 @@ import { formatBytes } from "../base/bytes.ts";
 import { MAX_RESOURCES } from "../content/limits.ts";
 import { resolveFolder } from "../platform/node/list-files.ts";
 import { fileIdentity } from "../platform/node/listed-file.ts";
+import { isWithin } from "../platform/node/paths.ts";
 import { badOption } from "../platform/option-rules.ts";
 import { type Command, describeOptions, onlyOne, parseHttpUrl, type Terminal } from "./command.ts";
 import { globsBelow } from "./folder-globs.ts";
@@ -46,6 +47,7 @@ export const manifestCommand: Command<typeof ARGUMENTS> = {
 
 Hashes every file below DIR and writes the manifest that lets browsers verify what peers send them.
 The output is deterministic. Later runs hash only the files that have changed.
+It also records which files each page loads, for prefetching: in rivulet-parts/ if FILE is in DIR, or else in the manifest.
 
 ${describeOptions(ARGUMENTS)}
 
@@ -90,10 +92,12 @@ they come from the origin. A restart resumes the stream of the existing manifest
       ...folder,
       omit: output === undefined ? undefined : manifestLocations(output),
       omitIdentity: output === undefined ? redirectTarget(terminal.stdout) : undefined,
+      hasPartsFolder: output !== undefined && isWithin(root, output),
       splitAbove: values.split ? 0 : undefined,
       cache: values["no-cache"] ? new HashCache(root) : await HashCache.open(root),
     };
-    if (isWatching && output !== undefined) return watchUploads({ ...options, output }, terminal);
+    if (isWatching && output !== undefined)
+      return watchUploads({ ...options, output, scans: new Map() }, terminal);
     const built = await buildManifest({ ...options, progress: terminal.stderr });
     if (output === undefined) terminal.stdout.write(built.text);
     await Promise.all([output === undefined || saveManifest(output, built), options.cache.save()]);

@@ -24,8 +24,6 @@ export interface ImageSource {
   readonly srcset: readonly (readonly [path: string, descriptor: string])[];
 }
 
-export type RouteTable = ReadonlyMap<string, Route>;
-
 /** The key of a single-page app's shell, which hosts serve for every path that has no file. */
 export const APP_SHELL = "*";
 
@@ -53,9 +51,8 @@ export function formatRoutes(routes: Iterable<readonly [key: string, route: Rout
  * The lookup rejects where a table is malformed.
  */
 export function routeFinder(routes: unknown, load: (part: ManifestPart) => Promise<unknown>) {
-  let parts: readonly ManifestPart[] | undefined;
   const find = async (key: string): Promise<Route | undefined> => {
-    if (Array.isArray(routes)) parts ??= parseParts(routes);
+    const parts = Array.isArray(routes) && parseParts(routes);
     const part = parts && partFor(parts, key);
     const table = parts ? part && (await load(part)) : routes;
     if (table === undefined) return undefined;

@@ -76,7 +76,14 @@ ${describeOptions(ARGUMENTS)}
     const cache = values["no-cache"] ? undefined : await HashCache.open(directory);
     const splitAbove = values["no-split"] ? undefined : values.split ? 0 : SPLIT_ABOVE_FILES;
     const progress = isInteractive(terminal.stderr) && terminal.stderr;
-    const manifest = await buildManifest({ ...options, omit, cache, splitAbove, progress });
+    const manifest = await buildManifest({
+      ...options,
+      omit,
+      cache,
+      splitAbove,
+      progress,
+      hasPartsFolder: true,
+    });
     const [isManifestChanged] = await Promise.all([saveManifest(output, manifest), cache?.save()]);
 
     const outcome = { directory: given, site, manifest, isManifestChanged, scripts: scripts.size };

@@ -39,6 +39,7 @@ interface ManifestIndexParts {
   readonly live?: LiveStream | undefined;
   readonly isVolatile?: boolean | undefined;
   readonly parts?: readonly ManifestPart[] | undefined;
+  readonly routes?: unknown;
 }
 
 /** A manifest in use: which URL names which resource, and by what id peers know the content. */
@@ -51,6 +52,8 @@ export class ManifestIndex {
   readonly url: string;
   /** Empty unless this is the index of a split manifest. */
   readonly parts: readonly ManifestPart[];
+  /** See `Manifest.routes`. */
+  readonly routes: unknown;
   /** When the manifest was published, ms since 1970, where its origin says so. */
   readonly publishedAt: number | undefined;
   /** The URL that the manifest's paths are relative to. */
@@ -73,6 +76,7 @@ export class ManifestIndex {
     this.publishedId = parts.publishedId ?? parts.content;
     this.url = parts.url ?? parts.base;
     this.parts = parts.parts ?? [];
+    this.routes = parts.routes;
     this.live = parts.live;
     this.mayChange = parts.geometry.live || parts.isVolatile === true;
     this.content = parts.content;
@@ -267,6 +271,7 @@ export async function loadManifestIndex(
     publishedAt: index ? index.publishedAt : publishedAt,
     url,
     parts: index ? undefined : manifest.parts,
+    routes: manifest.routes,
     geometry,
     base,
     hasher: file.hasher,

@@ -1,12 +1,19 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
+import { parseContentId } from "#sdk/base/ids.ts";
+import { buildManifest } from "#sdk/cli/manifest-builder.ts";
 import type { Environment } from "#sdk/client/environment.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
+import { formatManifest } from "#sdk/content/manifest.ts";
+import { partPath } from "#sdk/content/manifest-parts.ts";
+import { formatRoutes } from "#sdk/content/routes.ts";
 import { browserConditions } from "#sdk/platform/conditions.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { sleep } from "#sdk/platform/timers.ts";
+import { plant } from "#test/support/cli/run-cli.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
-import { bytesOf, PIECE_BYTES } from "../../../../support/client/sample.ts";
+import { bytesOf, manifestOf, PIECE_BYTES } from "../../../../support/client/sample.ts";
 import { bytesIn, openSite } from "../../../../support/client/site.ts";
 import { waitFor } from "../../../../support/wait-for.ts";
 
@@ -24,8 +31,12 @@ const NEXT_BYTES = FILES["next.html"].length + FILES["app.js"].length + FILES["m
 const NOTHING_FOR_MS = 150;
 
 /** A peer has all files but `rare.png`. */
-async function stage(t: TestContext) {
+async function stage(t: TestContext, options = {}) {
   const { origin, visit } = await openSite(t, FILES);
+  const built = await buildManifest({ directory: plant(t, FILES), ...options });
+  origin.files.set("/rivulet.json", text(built.text));
+  for (const { id, bytes } of [...built.parts, ...built.routeParts])
+    origin.files.set(`/${partPath(id)}`, bytes);
   const holder = visit().rivulet;
   await holder.ready;
   for (const [name, bytes] of Object.entries(FILES))
@@ -33,6 +44,7 @@ async function stage(t: TestContext) {
   return {
     origin,
     holder,
+    table: built.routeParts.map(({ id }) => `/${partPath(id)}`).join(),
     fileRequests: () => origin.log.requests().filter(({ path }) => path !== "/rivulet.json"),
     reader: (options: Partial<RivuletOptions> = {}, environment: Partial<Environment> = {}) =>
       visit({ options, environment }),
@@ -110,7 +122,7 @@ test("nothing is prefetched without a budget, in data-saver mode or on a metered
   );
 });
 
-test("a file in the HTTP cache is scanned but not prefetched, and the site learns what the store has of a page", async (t) => {
+test("a file in the HTTP cache is not prefetched, and the site learns what the store has of a page", async (t) => {
   const { reader, origin } = await stage(t);
   const stored: unknown[] = [];
   const { rivulet } = reader(
@@ -126,4 +138,58 @@ test("a file in the HTTP cache is scanned but not prefetched, and the site learn
   await waitFor(() => stored.length > 0);
   assert.deepEqual(stored, [[`${origin.url}/next.html`, [`${origin.url}/model.glb`]]]);
   assert.equal(rivulet.has("/app.js"), false);
+});
+
+test("a link leads to its page's files but not to its HTML, for one request of the route table", async (t) => {
+  const { reader, origin, table, fileRequests } = await stage(t, { hasPartsFolder: true });
+  const { rivulet } = reader();
+  rivulet.prefetchFor(
+    {},
+    { page: origin.url, wishes: ["other", "next"].map((path) => ["link", `${origin.url}/${path}`]) },
+  );
+  await waitFor(() => rivulet.has("/model.glb") && rivulet.has("/app.js"));
+  assert.deepEqual([rivulet.has("/next.html"), fileRequests().map(({ path }) => path)], [false, [table]]);
+});
+
+test("a visitor without peers does not load the route table", async (t) => {
+  const { holder, fileRequests } = await stage(t, { hasPartsFolder: true });
+  holder.prefetch("/next");
+  await sleep(NOTHING_FOR_MS);
+  assert.deepEqual(fileRequests(), []);
+});
+
+test("a route table that is missing or altered is not used, and named files still come", async (t) => {
+  const { reader, origin, table } = await stage(t, { hasPartsFolder: true });
+  for (const body of ['{"files":["b.png"],"rows":[["next",[0],[]]]}', undefined]) {
+    if (body) origin.files.set(table, text(body));
+    else origin.files.delete(table);
+    const { rivulet, of } = reader();
+    rivulet.prefetch(["/next", "/a.png"]);
+    await waitFor(() => rivulet.has("/a.png"));
+    await sleep(NOTHING_FOR_MS);
+    assert.deepEqual([rivulet.has("/b.png"), of("problem")], [false, []]);
+  }
+});
+
+test("with a split manifest, a link loads the parts that list its page's files, but only a few", async (t) => {
+  const { origin, visit } = await openSite(t);
+  const names = [..."abcdefg"].map((name) => `${name}.png`);
+  const parts = [];
+  for (const [at, from] of names.entries()) {
+    origin.files.set(`/${from}`, bytesOf(100, at));
+    const bytes = text(formatManifest(await manifestOf({ [from]: bytesOf(100, at) })));
+    const id = parseContentId(createHash("sha256").update(bytes).digest("hex"));
+    origin.files.set(`/${partPath(id)}`, bytes);
+    parts.push({ from, id });
+  }
+  const routes = JSON.parse(formatRoutes([["next", { files: names, guesses: [] }]]));
+  origin.files.set("/rivulet.json", text(formatManifest({ base: undefined, parts, routes, resources: [] })));
+  const [holder, reader] = [visit(), visit()];
+  await Promise.all([holder.rivulet.ready, reader.rivulet.ready]);
+  for (const name of names)
+    await holder.rivulet.adopt(`/${name}`, await bytesIn(await holder.rivulet.fetch(`/${name}`)));
+  await bytesIn(await reader.rivulet.fetch("/a.png"));
+  reader.rivulet.prefetchFor({}, { page: origin.url, wishes: [["link", `${origin.url}/next`]] });
+  await waitFor(() => reader.rivulet.has("/e.png"));
+  assert.equal(reader.plain.filter((path) => path.startsWith("/rivulet-parts/")).length, 5);
 });

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PrefetchLedger } from "#sdk/client/plugins/prefetch/ledger.ts";
 import { Prefetcher } from "#sdk/client/plugins/prefetch/prefetcher.ts";
-import { browserViewport } from "#sdk/client/plugins/prefetch/srcset.ts";
 import { ChangingConditions } from "../../../../support/client/changing-conditions.ts";
 
 const NEXT = "https://site.example/next.glb";
@@ -17,13 +16,12 @@ test("prefetching pauses while pieces of the page's own files arrive, and while 
       hasPeers: true,
       need: () => undefined,
       lists: (url) => url === NEXT,
-      folders: () => new Map(),
+      urls: () => [NEXT],
       find: (url) => ({
         url,
         sizeBytes: 9,
         missingBytes: () => 9,
         isOffered: async () => true,
-        read: async () => undefined,
       }),
       fetchInBackground: (urls) => {
         fetching = urls;
@@ -32,7 +30,7 @@ test("prefetching pauses while pieces of the page's own files arrive, and while 
     budgetBytes: 100,
     conditions,
     ledger: new PrefetchLedger(undefined),
-    viewport: browserViewport,
+    routes: { find: async () => ({ urls: [], guesses: [] }) },
     site: undefined,
   });
   const after = async (ms: number) => {

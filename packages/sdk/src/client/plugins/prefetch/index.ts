@@ -1,8 +1,8 @@
 import type { Hooks, Plugin, PluginSession } from "../../plugin.ts";
 import { PrefetchLedger } from "./ledger.ts";
 import { Prefetcher } from "./prefetcher.ts";
+import { RouteTables } from "./route-tables.ts";
 import { ManifestsSource } from "./source.ts";
-import { browserViewport } from "./srcset.ts";
 
 export const prefetch: Plugin = { start };
 
@@ -21,7 +21,7 @@ function start({ parts, manifests, contents, engine }: PluginSession): Hooks {
       battery: "ignore",
     }),
     ledger,
-    viewport: browserViewport,
+    routes: new RouteTables(manifests, parts.sources.download),
     site: environment.prefetchSite,
   });
   emitter.on("manifests", () => prefetcher.onManifests());

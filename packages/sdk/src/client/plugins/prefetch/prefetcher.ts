@@ -1,11 +1,10 @@
-import { MIB } from "../../../base/bytes.ts";
 import { second } from "../../../base/time.ts";
+import { kindOf } from "../../../content/file-kind.ts";
 import type { Conditions } from "../../../platform/conditions.ts";
 import type { PrefetchSite, Wish, Wishes } from "../../next-page/wishes.ts";
 import type { PrefetchLedger } from "./ledger.ts";
-import { isScanned, kindOf, type Listing, PageFiles, scan } from "./page-files.ts";
-import type { Viewport } from "./srcset.ts";
-import type { References } from "./text-references.ts";
+import { filesOf, type Listing, type PageFiles } from "./page-files.ts";
+import type { RouteTables } from "./route-tables.ts";
 
 /** A listed file, as the engine has it now. */
 export interface PrefetchFile {
@@ -15,8 +14,6 @@ export interface PrefetchFile {
   missingBytes(): number;
   /** Whether connected peers have all that is missing. */
   isOffered(): Promise<boolean>;
-  /** The verified bytes; undefined unless the store has them all. */
-  read(): Promise<Uint8Array | undefined>;
 }
 
 /** The engine and its manifests. No file is requested from the origin. */
@@ -35,7 +32,7 @@ interface PrefetcherParts {
   /** Nothing is prefetched while they limit sharing. */
   readonly conditions: Conditions;
   readonly ledger: PrefetchLedger;
-  readonly viewport: () => Viewport;
+  readonly routes: Pick<RouteTables, "find">;
   readonly site: PrefetchSite | undefined;
 }
 
@@ -45,6 +42,7 @@ interface TabState {
   /** By wish, in their order. */
   pages: Map<string, PageFiles>;
   spentBytes: number;
+  requestedParts: number;
 }
 
 /** What is known of a file, beyond what the engine knows. */
@@ -52,17 +50,14 @@ interface Findings {
   isOffered?: boolean;
   /** Whether the HTTP cache has it; undefined before that was checked. */
   isCached?: boolean;
-  references?: References;
 }
 
 type Candidate = readonly [tab: TabState, url: string, file: PrefetchFile];
 
-/** What is known of the first pages decides whether the budget is left for later ones. */
-const MAX_PAGES_IN_FLIGHT = 4;
+/** Parts come from the origin. A wish requests one only while its page view has requested fewer than this. */
+const MAX_PARTS = { named: 8, first: 4, other: 2 };
 const MAX_CANDIDATES = 400;
 const MAX_FINDINGS = 2000;
-/** Scanning runs on the main thread. */
-const MAX_SCANNED_BYTES = 3 * MIB;
 /** Events within this time lead to one plan. */
 const PLAN_DELAY_MS = second / 50;
 /** The page counts as loading until this long after its last piece. */
@@ -103,7 +98,8 @@ export class Prefetcher {
     this.#tabs.delete(tab);
     if (wishes && this.#parts.budgetBytes > 0) {
       const path = wishes.page.replace(/[?#].*/s, "");
-      const state = before?.path === path ? before : { path, pages: new Map(), spentBytes: 0 };
+      const state =
+        before?.path === path ? before : { path, pages: new Map(), spentBytes: 0, requestedParts: 0 };
       this.#tabs.set(tab, Object.assign(state, { wishes }));
     }
     this.replan();
@@ -119,13 +115,11 @@ export class Prefetcher {
 
   /** A piece of a file was verified. */
   onPiece(listedUrl: string, bytes: number, isFromPeer: boolean): void {
-    const [tab, , file] = this.#fetching.get(listedUrl) ?? [];
+    const [tab] = this.#fetching.get(listedUrl) ?? [];
     if (!tab || !isFromPeer) return this.#hold();
     tab.spentBytes += bytes;
     this.#parts.ledger.prefetched(listedUrl, bytes);
-    // Another file leads to no further ones, so the next check reports it in time.
-    const awaited = isScanned(listedUrl) ? [file] : [...this.#fetching.values()].map(([, , one]) => one);
-    if (awaited.every((one) => one?.missingBytes() === 0)) this.replan();
+    if ([...this.#fetching.values()].every(([, , file]) => file.missingBytes() === 0)) this.replan();
   }
 
   /** Call when a peer has connected or left. */
@@ -187,15 +181,13 @@ export class Prefetcher {
     if (!source.hasPeers || conditions.sharingLimit !== "none" || this.#holdTimer !== undefined) return [];
     const candidates = new Map<string, Candidate>();
     for (const tab of [...this.#tabs.values()].reverse()) {
-      const { page: from, wishes } = tab.wishes;
-      const pageOf = (wish: Wish) => tab.pages.get(String(wish)) ?? this.#open(wish, from);
-      tab.pages = new Map(wishes.map((wish) => [String(wish), pageOf(wish)]));
+      const entries = tab.wishes.wishes.map((wish, at) => {
+        const rank = wish[0] === "named" ? "named" : at === 0 ? "first" : "other";
+        return [rank + wish, tab.pages.get(rank + wish) ?? this.#open(wish, tab, MAX_PARTS[rank])] as const;
+      });
+      tab.pages = new Map(entries);
       const pages = [...tab.pages.values()];
-      for (const page of pages) page.follow((url) => this.#findings.get(url)?.references);
-      for (const url of [
-        ...pages.flatMap(({ urls }) => urls),
-        ...pages.flatMap(({ guesses }) => [...guesses]),
-      ]) {
+      for (const url of [...pages.flatMap(({ urls }) => urls), ...pages.flatMap(({ guesses }) => guesses)]) {
         const file = candidates.size < MAX_CANDIDATES && !candidates.has(url) && source.find(url);
         if (file) candidates.set(url, [tab, url, file]);
       }
@@ -203,12 +195,22 @@ export class Prefetcher {
     return [...candidates.values()];
   }
 
-  #open(wish: Wish, from: string): PageFiles {
+  #open(wish: Wish, tab: TabState, maxParts: number): PageFiles {
     const [kind, url] = wish;
-    // A part comes from the origin, so it is loaded for no mere link, and only once: it may displace another.
+    // Only once: the part may displace another.
     if (kind === "named" && !this.#needed.has(url)) this.#parts.source.need(url);
     if (kind === "named") this.#needed.add(url);
-    return new PageFiles(wish, from, this.#parts.source);
+    const page = filesOf(wish, this.#parts.source);
+    const mayRequest = () => tab.requestedParts < maxParts && ++tab.requestedParts > 0;
+    const add = async (route: string) => {
+      const { urls, guesses } = await this.#parts.routes.find(route, mayRequest);
+      page.urls.push(...urls);
+      page.guesses.push(...guesses);
+      this.replan();
+    };
+    // Without its table, a page loads as it would without prefetching.
+    void Promise.allSettled(page.routes.map(add));
+    return page;
   }
 
   #isNeeded([tab, url, file]: Candidate): boolean {
@@ -217,36 +219,25 @@ export class Prefetcher {
     return missingBytes > 0 && fits && !this.#findings.get(url)?.isCached;
   }
 
-  /** Finds out who has the file, and scans it if this browser does. */
+  /** Finds out who has the file. */
   async #inspect(candidate: Candidate): Promise<void> {
+    if (!this.#isNeeded(candidate)) return;
     const [, url, file] = candidate;
     const findings = this.#findings.get(url) ?? {};
     this.#findings.set(url, findings);
-    const needsScan = !findings.references && isScanned(url) && file.sizeBytes <= MAX_SCANNED_BYTES;
-    let bytes = needsScan ? await file.read() : undefined;
-    if (this.#isNeeded(candidate)) {
-      findings.isOffered = await file.isOffered();
-      if (findings.isCached === undefined && (findings.isOffered || needsScan)) {
-        const cached = await this.#parts.site?.readCached(url);
-        findings.isCached = cached?.byteLength === file.sizeBytes;
-        if (cached && findings.isCached) bytes = new Uint8Array(cached);
-      }
-    }
-    if (!needsScan || !bytes) return;
-    findings.references = scan(url, new TextDecoder().decode(bytes), this.#parts.viewport());
-    this.replan();
+    findings.isOffered = await file.isOffered();
+    if (findings.isOffered)
+      findings.isCached ??= (await this.#parts.site?.readCached(url))?.byteLength === file.sizeBytes;
   }
 
   /** Whole files only: the rest of a file would come from the origin as a range, which is not compressed. */
   #choose(candidates: readonly Candidate[]): Candidate[] {
     const plannedBytes = new Map<TabState, number>();
-    let pages = 0;
     return candidates.filter((candidate) => {
       const [tab, url, file] = candidate;
       if (!this.#isNeeded(candidate) || !this.#findings.get(url)?.isOffered) return false;
       const bytes = (plannedBytes.get(tab) ?? tab.spentBytes) + file.missingBytes();
       if (bytes > this.#parts.budgetBytes) return false;
-      if (kindOf(url) === "page" && ++pages > MAX_PAGES_IN_FLIGHT) return false;
       plannedBytes.set(tab, bytes);
       return true;
     });

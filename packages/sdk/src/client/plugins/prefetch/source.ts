@@ -1,4 +1,3 @@
-import { concatBytes } from "../../../base/bytes.ts";
 import { isCompressible } from "../../../base/http.ts";
 import type { PieceRun } from "../../../protocol/piece-run.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
@@ -7,13 +6,10 @@ import type { OpenManifest } from "../../open-manifest.ts";
 import { missingBytes } from "../../responses/missing-bytes.ts";
 import type { PrefetchFile, PrefetchSource } from "./prefetcher.ts";
 
-type Folders = ReadonlyMap<string, readonly string[]>;
-
 /** The files of a session's manifests, for the prefetcher. Live streams are left to `SegmentPredictor`. */
 export class ManifestsSource implements PrefetchSource {
   readonly #manifests: Manifests;
   readonly #engine: { peers(): readonly unknown[] };
-  #folders: { readonly of: Manifests["all"]; readonly folders: Folders } | undefined;
   /** The manifests whose content has background runs. */
   #fetching: readonly OpenManifest[] = [];
 
@@ -34,10 +30,10 @@ export class ManifestsSource implements PrefetchSource {
     return this.#locate(url) !== undefined;
   }
 
-  folders(): Folders {
-    const { all } = this.#manifests;
-    if (this.#folders?.of !== all) this.#folders = { of: all, folders: foldersOf(all) };
-    return this.#folders.folders;
+  urls(): string[] {
+    return this.#manifests.all.flatMap(({ manifest, live }) =>
+      live ? [] : manifest.served().map(([url]) => url),
+    );
   }
 
   find(url: string): PrefetchFile | undefined {
@@ -54,11 +50,6 @@ export class ManifestsSource implements PrefetchSource {
         const offered = await engine.offered(run);
         const isComplete = pieces().every((piece) => offered.has(piece) || engine.has(piece));
         return isComplete && manifest.hasValidHashes(resource);
-      },
-      async read() {
-        if (!pieces().every((piece) => engine.has(piece))) return undefined;
-        const parts = await Promise.all(pieces().map((piece) => engine.pieces.read(piece)));
-        return parts.every((part) => part !== undefined) ? concatBytes(parts) : undefined;
       },
     };
   }
@@ -92,16 +83,4 @@ function runsOf(manifest: ManifestIndex, resource: number): PieceRun[] {
     { first: first + 1, count: count - 1 },
     { first, count: 1 },
   ];
-}
-
-function foldersOf(all: readonly OpenManifest[]): Folders {
-  const folders = new Map<string, string[]>();
-  for (const { manifest, live } of all)
-    for (const [url] of live ? [] : manifest.served()) {
-      const folder = url.slice(0, url.lastIndexOf("/") + 1);
-      const files = folders.get(folder);
-      if (files) files.push(url);
-      else folders.set(folder, [url]);
-    }
-  return folders;
 }
