@@ -6,6 +6,7 @@ import { openStage } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { controlled, servePage, serveWorker, storedOnly, workerTag } from "./support/worker-page.ts";
 
+const HTML = { headers: { "Content-Type": "text/html" } };
 const OWN_WORKER = `importScripts("/rivulet-sw.js");
 const install = () => skipWaiting();
 addEventListener("install", install);`;
@@ -31,7 +32,7 @@ async function visit(t: TestContext, script: string) {
       const { workers, databases } = await left();
       return databases === 0 && workers === (script === "/sw.js" ? 1 : 0);
     });
-  return { stage, page, cleaned };
+  return { stage, page, left, cleaned };
 }
 
 for (const [script, outcome, run] of [
@@ -45,4 +46,29 @@ for (const [script, outcome, run] of [
     await page.evaluate(async () => void (await navigator.serviceWorker.getRegistration())?.update());
     await cleaned();
   });
+
+  fullTest(
+    `where the home page replaces missing files, the Service Worker deletes the store and ${outcome}`,
+    async (t) => {
+      const { stage, page, cleaned } = await visit(t, script);
+      for (const path of ["/rivulet.json", "/rivulet-sw.js"]) stage.origin.faults.set(path, HTML);
+      servePage(stage, "/app.js", "");
+      servePage(stage, "/worker.html", '<script src="/app.js"></script>');
+      await page.reload();
+      await cleaned();
+    },
+  );
 }
+
+for (const [what, fault] of Object.entries({
+  404: { status: 404 },
+  503: { status: 503 },
+  "a maintenance page": HTML,
+}))
+  fullTest(`an outage with ${what} for every file removes nothing`, async (t) => {
+    const { stage, page, left } = await visit(t, "/rivulet-sw.js");
+    await page.goto(`${stage.origin.url}/blank.html`);
+    stage.origin.faults.set("*", fault);
+    await new Promise((resolve) => setTimeout(resolve, 12_000));
+    assert.deepEqual(await left(), { workers: 1, databases: 1 });
+  });

@@ -14,7 +14,7 @@ export const OTHER_BYTES = bytesOf(VIDEO_BYTES.length, 6);
 
 export async function listedOf(bytes: Uint8Array, mediaType?: string): Promise<ListedFile> {
   const { sizeBytes, pieceBytes, root, hashes } = await resourceOf("video.bin", bytes);
-  const about = { manifest: MANIFEST, publishedAt: undefined, isOptedIn: false };
+  const about = { manifest: MANIFEST, publishedAt: undefined, isOptedIn: false, isCurrent: async () => true };
   return { url: VIDEO, listedUrl: VIDEO, sizeBytes, pieceBytes, mediaType, root, hashes, ...about };
 }
 

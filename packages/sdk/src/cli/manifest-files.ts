@@ -40,7 +40,7 @@ export async function saveManifest(
     });
     return changes.write(location, Buffer.from(text));
   });
-  // Pages distrust a text file whose Last-Modified is later than the manifest's, as after a rebuild with the same result.
+  // Pages distrust a file whose Last-Modified is later than the manifest's, as after a rebuild with the same result.
   if (!isNew && (await stat(location)).mtimeMs < newestMs)
     for (const file of [location, ...precompressedNames(location)]) await touch(file);
   // Leftover parts do no harm, so a failure here is none of the command's.

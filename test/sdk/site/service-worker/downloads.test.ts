@@ -154,6 +154,7 @@ const changedAt = (index: number) => VIDEO_BYTES.map((byte, at) => (at === index
 for (const [change, bytes] of Object.entries({
   "another length": VIDEO_BYTES.subarray(1),
   "another first byte": changedAt(0),
+  "another byte in the middle": changedAt(100_000),
   "another last byte": changedAt(VIDEO_BYTES.length - 1),
 }))
   test(`a file that has ${change} at the origin is left to the browser, though peers have the listed one`, async (t) => {
@@ -164,8 +165,11 @@ for (const [change, bytes] of Object.entries({
     assert.deepEqual([response.status, state()], [204, "declined"]);
   });
 
-test("a file that was only uploaded after its manifest comes from peers", async (t) => {
-  const { lead, click, network } = stage(t, CHROMIUM, { publishedAt: 1000 });
+test("a file with a hashed name that was uploaded after its manifest comes from peers", async (t) => {
+  const { lead, click, network } = stage(t, CHROMIUM, {
+    publishedAt: 1000,
+    listedUrl: "https://site.example/a-3fa9c01b.zip",
+  });
   network.headers = NEWER;
   lead("page", engine());
   assert.deepEqual(await bytesOf((await click()).response), VIDEO_BYTES);

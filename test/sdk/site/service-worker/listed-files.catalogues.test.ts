@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { test } from "node:test";
 import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
 import { KnownManifests } from "#sdk/site/service-worker/listed-files.ts";
@@ -24,9 +25,14 @@ async function knowing() {
 
 test("what a page lists is found, however its URL is written, and nothing else", async () => {
   const catalogues = await knowing();
-  const found = catalogues.find(VIDEO.replace("video", "vide%6F"));
-  assert.deepEqual(found, { ...(await listedOf(VIDEO_BYTES, "video/mp4")), publishedAt: 5 });
-  assert.deepEqual(catalogues.find(`${VIDEO}#t=10`), found);
+  for (const url of [VIDEO.replace("video", "vide%6F"), `${VIDEO}#t=10`]) {
+    const found = catalogues.find(url);
+    assert.deepEqual(found, {
+      ...(await listedOf(VIDEO_BYTES, "video/mp4")),
+      publishedAt: 5,
+      isCurrent: found?.isCurrent,
+    });
+  }
   assert.equal(catalogues.find(`${VIDEO}?other`), undefined);
 });
 
@@ -46,6 +52,38 @@ test("a URL that a page reports with data-rivulet is opted in", async () => {
   assert.equal(catalogues.find(VIDEO)?.isOptedIn, true);
 });
 
+test("a file is current while the origin serves its own manifest, or that of an earlier release's record", async (t) => {
+  const hash = (text: string) => createHash("sha256").update(text).digest("hex");
+  const added = { url: `${MANIFEST}?added`, content: hash("added") };
+  const served = new Map([
+    [MANIFEST, "site"],
+    [added.url, "added"],
+  ]);
+  const sent: string[] = [];
+  t.mock.method(globalThis, "fetch", async (url: string, { headers }: RequestInit) => {
+    const etag = served.get(url) ?? assert.fail("It is down.");
+    const isSame = new Headers(headers).get("if-none-match") === etag;
+    sent.push(isSame ? "304" : etag);
+    return isSame
+      ? new Response(null, { status: 304 })
+      : new Response(etag, { headers: { etag, "cache-control": "no-store" } });
+  });
+  const catalogues = await knowing();
+  const isCurrent = () => catalogues.find(VIDEO)?.isCurrent();
+  catalogues.update(MANIFEST, { content: hash("site"), entries: [entry] });
+  assert.deepEqual(
+    [...(await Promise.all([isCurrent(), isCurrent()])), await isCurrent()],
+    [true, true, true],
+  );
+  assert.deepEqual(sent, ["site", "304"]);
+  catalogues.update(MANIFEST, { content: hash("site"), entries: [[...entry, added]] });
+  assert.equal(await isCurrent(), true);
+  served.set(added.url, "older");
+  assert.equal(await isCurrent(), false);
+  served.clear();
+  assert.equal(await isCurrent(), false);
+});
+
 test("of a live stream nothing is learnt", async () => {
   const catalogues = new KnownManifests();
   assert.equal(catalogues.update(MANIFEST, { content: "", entries: [entry] }), false);
@@ -57,13 +95,19 @@ for (const [what, answer, isUsed, isLeft] of [
   ["published still", async () => new Response("first"), false, true],
   ["of an origin in trouble", async () => new Response("sorry", { status: 503 }), false, true],
   ["of an origin that is down", () => Promise.reject(new TypeError("It is down.")), false, true],
+  [
+    "replaced by the home page",
+    async () => new Response("", { headers: { "content-type": "text/html" } }),
+    false,
+    false,
+  ],
   ["gone", async () => new Response("not found", { status: 404 }), false, false],
   ["gone, while a page has it still", async () => new Response("not found", { status: 404 }), true, true],
 ] as const)
   test(`where no page has the script tag any more, a manifest that is ${what} ${isLeft ? "holds" : "is forgotten"}`, async (t) => {
     const asked = t.mock.method(globalThis, "fetch", answer);
     const catalogues = await knowing();
-    await catalogues.dropUnpublished(() => isUsed);
+    assert.equal(await catalogues.dropUnpublished(() => isUsed, []), !isLeft);
     assert.equal(asked.mock.callCount(), isUsed ? 0 : 1);
     assert.equal(catalogues.find(VIDEO) !== undefined, isLeft);
   });

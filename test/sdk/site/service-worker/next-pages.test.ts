@@ -64,6 +64,13 @@ test("a prefetched file that has changed at the origin comes from there", async 
   assert.equal((await response.arrayBuffer()).byteLength, network.bytes.length);
 });
 
+test("after a rollback, a prefetched file of the same length comes from the origin", async (t) => {
+  const { network, pages, request } = stage(t, { ...wasm, isCurrent: async () => false });
+  network.bytes = OTHER_BYTES;
+  pages.opened(PAGE);
+  assert.ok((await request()) instanceof Response);
+});
+
 test("nothing is validated early that is fresh, in the HTTP cache, or an image", (t) => {
   for (const [listed, headers, isCached] of [
     [wasm, { "cache-control": "max-age=600" }, false],
@@ -71,7 +78,7 @@ test("nothing is validated early that is fresh, in the HTTP cache, or an image",
     [{ ...wasm, mediaType: "image/png" }, {}, false],
   ] as const) {
     const { network, heads, pages } = stage(t, listed);
-    heads.record(listed, new Headers(headers), { isListed: true, isCached });
+    heads.record(listed, new Headers(headers), { isListed: true, isCached, isConfirmed: true });
     pages.opened(PAGE);
     assert.deepEqual(network.requests, []);
   }

@@ -80,10 +80,13 @@ for (const from of [0, 2 * PIECE + 1000])
     await reader.cancel();
   });
 
+/** A beginning that matches does not prove the rest. */
+const PROBE = "bytes=0-0";
+
 test("the origin sends an index in front and the first frames, and peers the rest", async (t) => {
   const { play, fromOrigin, fromPeers, adopted } = await openPlayer(t, mp4("moov", 1.75 * PIECE));
   await play(0);
-  assert.deepEqual(fromOrigin(), [`bytes=0-${PIECE - 1}`, `bytes=${PIECE}-${3 * PIECE - 1}`]);
+  assert.deepEqual(fromOrigin(), [`bytes=0-${PIECE - 1}`, `bytes=${PIECE}-${3 * PIECE - 1}`, PROBE]);
   assert.deepEqual(fromPeers(), [`bytes=${3 * PIECE}-${6 * PIECE - 1}`]);
   assert.deepEqual(
     await adopted(),
@@ -94,13 +97,13 @@ test("the origin sends an index in front and the first frames, and peers the res
 test("without an index in front, the origin sends one piece", async (t) => {
   const { play, fromOrigin } = await openPlayer(t, mp4("mdat", 5 * PIECE));
   await play(0);
-  assert.deepEqual(fromOrigin(), [`bytes=0-${PIECE - 1}`]);
+  assert.deepEqual(fromOrigin(), [`bytes=0-${PIECE - 1}`, PROBE]);
 });
 
 test("after a seek the origin sends from the player's byte on, and the leader gets the part of that piece", async (t) => {
   const { play, fromOrigin, fromPeers, adopted } = await openPlayer(t, RANDOM);
   await play(PIECE + 1000);
-  assert.deepEqual(fromOrigin(), [`bytes=${PIECE + 1000}-${3 * PIECE - 1}`]);
+  assert.deepEqual(fromOrigin(), [`bytes=${PIECE + 1000}-${3 * PIECE - 1}`, PROBE]);
   assert.deepEqual(fromPeers(), [`bytes=${3 * PIECE}-${6 * PIECE - 1}`]);
   assert.deepEqual(await adopted(), [
     [PIECE + 1000, PIECE - 1000],

@@ -184,6 +184,60 @@ for (const [what, as, isSynthetic] of [
     assert.equal((await ask({ as: { ...TEXT, ...as } })).isSynthetic, isSynthetic);
   });
 
+const ROLLED_BACK = { publishedAt: MAY_4 + 1000, isCurrent: async () => false };
+for (const [what, as] of Object.entries({
+  "a rollback": ROLLED_BACK,
+  "a hotfix without a new manifest": { publishedAt: MAY_4 - 1000 },
+}))
+  test(`after ${what}, a file of the listed length comes from the origin, whatever its type`, async (t) => {
+    for (const mediaType of [
+      "text/javascript",
+      "text/css",
+      "application/json",
+      "application/wasm",
+      "image/png",
+    ])
+      for (const isOptedIn of [false, true]) {
+        const { lead, network, ask } = stage(t);
+        Object.assign(network, { bytes: OTHER_BYTES, headers: { ...DATED, "content-type": mediaType } });
+        lead("a", engine(VIDEO_BYTES, listed));
+        const { response } = await ask({ as: { ...as, mediaType, isOptedIn } });
+        assert.deepEqual(await bytesIn(response), OTHER_BYTES, mediaType);
+        t.mock.reset();
+      }
+  });
+
+test("a rollback that changes only the last byte is not continued by peers, nor proved by a range that matched", async (t) => {
+  const { lead, network, ask } = stage(t);
+  network.bytes = VIDEO_BYTES.map((byte, at) => (at === LAST ? ~byte : byte));
+  await bytesIn((await ask({ as: ROLLED_BACK, range: `bytes=0-${PIECE_BYTES - 1}` })).response);
+  const page = lead("a", engine(VIDEO_BYTES, listed), { waitsForPeers: true });
+  const body = readerOf((await ask({ as: ROLLED_BACK })).response);
+  await body.atLeast(80_000);
+  await page.flush();
+  assert.deepEqual(await body.rest(), network.bytes);
+});
+
+test("a known file that is replaced by an older one comes from an origin without ETags", async (t) => {
+  const { lead, network, ask } = stage(t);
+  network.headers = { ...DATED, etag: null, "cache-control": "no-cache" };
+  lead("a", engine(VIDEO_BYTES, listed));
+  await bytesIn((await ask()).response);
+  network.bytes = OTHER_BYTES;
+  network.headers = { ...network.headers, "last-modified": new Date(0).toUTCString() };
+  assert.deepEqual(await bytesIn((await ask()).response), OTHER_BYTES);
+});
+
+test("a file whose ETag was verified, or that is immutable, comes from peers after a deployment", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  await bytesIn((await ask()).response);
+  lead("a", engine(VIDEO_BYTES, listed));
+  await bytesIn((await ask({ as: ROLLED_BACK })).response);
+  network.headers = { "cache-control": "max-age=60, immutable" };
+  await bytesIn((await ask({ as: { ...ROLLED_BACK, url: `${VIDEO}?2` } })).response);
+  assert.deepEqual(ranges(), [null, '"of the origin"', ONE_BYTE]);
+});
+
 test("the request after a seek has a playback deadline, and no other has", async (t) => {
   const { lead, ask } = stage(t);
   const dueInMs: (number | undefined)[] = [];

@@ -1,9 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { compareResponse } from "#sdk/site/service-worker/validation.ts";
+import { OriginHeads, Validation } from "#sdk/site/service-worker/validation.ts";
 import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
 const LISTED = { ...(await listedOf(VIDEO_BYTES)), publishedAt: Date.parse("2026-05-04T08:00:00Z") };
+const heads = new OriginHeads();
+heads.record(LISTED, new Headers({ etag: '"known"' }), {
+  isListed: true,
+  isCached: false,
+  isConfirmed: true,
+});
 const BYTES = String(VIDEO_BYTES.length);
 
 const answer = (headers: Record<string, string>, status = 200, more: Partial<Response> = {}) =>
@@ -52,5 +58,12 @@ for (const [what, given, expected] of [
   ["another host's answer", answer({}, 0, { type: "opaque" }), "other"],
 ] as const)
   test(`${what} is shown to be ${expected}`, () => {
-    assert.equal(compareResponse(given, LISTED, '"known"'), expected);
+    assert.equal(
+      new Validation(
+        new Request(LISTED.url),
+        { ...LISTED, mediaType: given.headers.get("content-type") ?? undefined },
+        heads,
+      ).compare(given),
+      expected,
+    );
   });

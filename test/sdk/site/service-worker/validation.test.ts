@@ -34,7 +34,7 @@ test("a file that was moved and is the same still is the network's: what it name
     Object.defineProperty(new Response(), "type", { value: "opaqueredirect" }),
     moved,
   ]);
-  heads.record(listed, new Headers({ etag: '"1"' }), { isListed: true, isCached: false });
+  heads.record(listed, new Headers({ etag: '"1"' }), { isListed: true, isCached: false, isConfirmed: true });
   assert.equal(await validation.revalidate(heads.get(listed) ?? assert.fail(), false), moved);
   assert.deepEqual(asked, ['"1"', null]);
 });

@@ -1,4 +1,4 @@
-import type { ManifestIndex } from "./manifest-index.ts";
+import type { ManifestIndex, ManifestVersion } from "./manifest-index.ts";
 import type { UrlRules } from "./url-map.ts";
 
 /** A listed resource, as a site's tabs and its Service Worker know it. A tuple, because there may be many thousands. */
@@ -13,6 +13,8 @@ export type ListedFileEntry = readonly [
   root: Uint8Array,
   /** The SHA-256 of each piece, one after the other. */
   hashes: Uint8Array,
+  /** The manifest that lists it. Earlier releases omit it. */
+  version?: ManifestVersion | undefined,
 ];
 
 /** What a manifest lists. The Service Worker stores it, so its names and its format must stay. */
@@ -40,7 +42,7 @@ export function listedFiles(manifests: readonly ManifestIndex[]): ListedFiles {
   const entries = [...lasting].reverse().flatMap((manifest) =>
     manifest.served().map(([url, index]): ListedFileEntry => {
       const { sizeBytes, pieceBytes, mediaType, root, hashes } = manifest.resource(index);
-      return [url, sizeBytes, pieceBytes, mediaType, root, hashes];
+      return [url, sizeBytes, pieceBytes, mediaType, root, hashes, manifest.version];
     }),
   );
   const publishedAt = Math.min(...lasting.map((manifest) => manifest.publishedAt ?? 0)) || undefined;

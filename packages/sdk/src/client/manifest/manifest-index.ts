@@ -23,7 +23,14 @@ export type UrlOptions = Partial<
   readonly siteBase?: string | undefined;
 };
 
+/** A manifest's URL before redirects, and the SHA-256 of its bytes. The Service Worker stores it, so its names must stay. */
+export interface ManifestVersion {
+  readonly url: string;
+  readonly content: string;
+}
+
 interface ManifestIndexParts {
+  readonly version?: ManifestVersion | undefined;
   readonly content: ContentId;
   readonly publishedId?: ContentId;
   readonly geometry: Geometry;
@@ -56,6 +63,8 @@ export class ManifestIndex {
   readonly routes: unknown;
   /** When the manifest was published, ms since 1970, where its origin says so. */
   readonly publishedAt: number | undefined;
+  /** For a part of a split manifest, that of the index. */
+  readonly version: ManifestVersion | undefined;
   /** The URL that the manifest's paths are relative to. */
   readonly base: string;
   /** Undefined where only its listed URL names a resource. */
@@ -82,6 +91,7 @@ export class ManifestIndex {
     this.content = parts.content;
     this.geometry = parts.geometry;
     this.publishedAt = parts.publishedAt;
+    this.version = parts.version;
     this.base = parts.base;
     this.#serves = parts.serves ?? (() => true);
     this.rules = parts.rules ?? rulesOf(parts.urls?.siteBase ?? parts.base, parts.urls);
@@ -269,6 +279,7 @@ export async function loadManifestIndex(
     content,
     // An unchanged part is older than the deployment that lists it.
     publishedAt: index ? index.publishedAt : publishedAt,
+    version: index ? index.version : { url: file.url, content },
     url,
     parts: index ? undefined : manifest.parts,
     routes: manifest.routes,

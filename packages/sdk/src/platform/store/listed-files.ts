@@ -1,4 +1,4 @@
-import { clear, del, get, getMany, promisifyRequest, set } from "idb-keyval";
+import { promisifyRequest } from "idb-keyval";
 import { connect } from "./connection.ts";
 import { CATALOGUE, DATABASE, recordsUnder } from "./indexeddb-records.ts";
 
@@ -9,6 +9,17 @@ import { CATALOGUE, DATABASE, recordsUnder } from "./indexeddb-records.ts";
 
 /** Opens the database at the first use. */
 const { store } = connect(DATABASE);
+
+function read(keys: readonly string[]): Promise<unknown[]> {
+  return store("readonly", (records) => Promise.all(keys.map((key) => promisifyRequest(records.get(key)))));
+}
+
+function write(change: (records: IDBObjectStore) => void): Promise<void> {
+  return store("readwrite", (records) => {
+    change(records);
+    return promisifyRequest(records.transaction);
+  });
+}
 
 /** A site has few manifests at a time. Beyond this number the one that was written least recently is deleted. */
 const MAX_CATALOGUES = 8;
@@ -47,7 +58,7 @@ export async function readCatalogues(): Promise<Map<string, unknown>> {
 
 /** @throws DOMException when storage is forbidden. */
 export async function deleteCatalogue(manifestUrl: string): Promise<void> {
-  return del(CATALOGUE + manifestUrl, store);
+  return write((records) => records.delete(CATALOGUE + manifestUrl));
 }
 
 async function catalogues(records: IDBObjectStore): Promise<[string, CatalogueRecord | undefined][]> {
@@ -65,6 +76,8 @@ export interface OriginHead {
   readonly root: Uint8Array;
   /** False when the origin's response was another file, or one that is chosen for each visitor. */
   readonly isListed: boolean;
+  /** The headers are proved to be those of the listed bytes. Earlier releases omit it. */
+  readonly isConfirmed?: boolean;
   /** All headers but those of the single response: its length and its range. */
   readonly headers: readonly (readonly [name: string, value: string])[];
   /** Ms since 1970. */
@@ -78,12 +91,12 @@ export interface OriginHead {
  * @throws DOMException when storage is forbidden or full.
  */
 export async function writeRecords(key: string, map: ReadonlyMap<string, unknown>): Promise<void> {
-  return set(key, map, store);
+  return write((records) => records.put(map, key));
 }
 
 /** @throws DOMException when storage is forbidden. */
 export async function readRecords(key: string): Promise<ReadonlyMap<string, unknown>> {
-  const map = await get<unknown>(key, store);
+  const [map] = await read([key]);
   return map instanceof Map ? map : new Map();
 }
 
@@ -93,7 +106,7 @@ export async function readRecords(key: string): Promise<ReadonlyMap<string, unkn
  * @throws DOMException when storage is forbidden.
  */
 export async function readPieces(hashes: readonly string[]): Promise<(Uint8Array | undefined)[]> {
-  const values = await getMany<unknown>([...hashes], store);
+  const values = await read(hashes);
   return values.map((value) => (value instanceof Uint8Array ? value : undefined));
 }
 
@@ -103,5 +116,5 @@ export async function readPieces(hashes: readonly string[]): Promise<(Uint8Array
  * @throws DOMException when storage is forbidden.
  */
 export async function clearAll(): Promise<void> {
-  return clear(store);
+  return write((records) => records.clear());
 }

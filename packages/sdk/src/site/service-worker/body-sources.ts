@@ -42,6 +42,8 @@ export class BodySources {
   /** Set while the network is the source. */
   #networkPart: NetworkPart | undefined;
   #hasOriginFailed = false;
+  /** Whether the first network response is the listed file; undefined until that matters. */
+  #isConfirmed: boolean | undefined;
   /** Set when a network response is not dropped for peers. */
   #onFirstBytes: ((bytes: Uint8Array) => void) | undefined;
   #compression: Promise<Compression | undefined> | undefined;
@@ -90,7 +92,8 @@ export class BodySources {
       adopt: (offset, bytes) => leaders.adopt(listed.manifest, { url: listed.listedUrl, offset, bytes }),
       onFirstBytes: match && this.#onFirstBytes,
       onRead: isCompressed ? undefined : loads.meter(listed.url, this.#createdAt),
-      canPeersContinue: (start, restMs) => isResumable && this.#canPeersContinue(start, restMs),
+      canPeersContinue: (start, restMs) =>
+        isResumable && this.#canPeersContinue(start, restMs, match && response),
     });
     return this.#networkPart;
   }
@@ -153,13 +156,20 @@ export class BodySources {
 
   /**
    * A network response is dropped only for peers that have all of the rest: a second request may be refused, or return
-   * another version. Without Range support it would return the whole file again.
+   * another version. Without Range support it would return the whole file again. `first`: the body began with this
+   * response, which may differ from the listed file in a later piece.
    */
-  #canPeersContinue(start: number, restMs: number): boolean {
+  #canPeersContinue(start: number, restMs: number, first: Response | undefined): boolean {
     const { end } = this.#parts.range;
     if (restMs < WORTH_CANCELLING_MS && end - start < WORTH_CANCELLING_BYTES && !this.#leader.waitsForPeers)
       return false;
     if (!this.#leader.hasPeers || this.#validation.ignoresRanges) return false;
-    return this.#leader.pollHasAll({ start, end });
+    if (first && this.#isConfirmed === undefined) {
+      this.#isConfirmed = false;
+      void this.#validation.confirms(first).then((isConfirmed) => {
+        this.#isConfirmed = isConfirmed;
+      });
+    }
+    return this.#leader.pollHasAll({ start, end }) && this.#isConfirmed !== false;
   }
 }

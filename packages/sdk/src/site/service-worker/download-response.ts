@@ -2,8 +2,7 @@ import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { resultWithin, sleep, within } from "../../platform/timers.ts";
-import { type BodyPart, bodyPartOf, firstByteOf } from "../tabs/resumable-body.ts";
-import { networkPart } from "./body-parts.ts";
+import { type BodyPart, bodyPartOf } from "../tabs/resumable-body.ts";
 import { BodySources } from "./body-sources.ts";
 import { isSavedByBrowsers } from "./download-headers.ts";
 import type { KeepAlive } from "./keep-alive.ts";
@@ -77,7 +76,7 @@ export class DownloadResponse {
       isFastEnough &&
       (link.name !== undefined || isSavedByBrowsers(response.headers)) &&
       // A file that nobody has comes from the origin, and is its own sample.
-      (isShared ? await this.#isUnchanged(response) : !isBrief || (await this.#isFast(response.clone())));
+      (isShared || !isBrief || (await this.#isFast(response.clone())));
     if (isUsable) return response;
     void response.body?.cancel().catch(() => undefined);
     return undefined;
@@ -97,32 +96,6 @@ export class DownloadResponse {
     const isFast = await resultWithin(SAMPLE_MS, reading);
     body.then((part) => part?.cancel()).catch(() => undefined);
     return isFast === true;
-  }
-
-  /**
-   * A file that is newer than the manifest may be another version of the same length, which the browser could not resume
-   * with the listed one's bytes. Archives and installers have dates or checksums in their first or last piece.
-   */
-  async #isUnchanged({ headers }: Response): Promise<boolean> {
-    const { listed, leaders } = this.#parts;
-    const { publishedAt = 0, pieceBytes, sizeBytes } = listed;
-    if (!(Date.parse(headers.get("last-modified") ?? "") > publishedAt)) return true;
-    const verify = async (start: number) => {
-      const range = { start, end: Math.min(sizeBytes, start + pieceBytes) };
-      const response = await this.#fetch(range);
-      const part = networkPart({
-        ...{ listed, response, range, from: firstByteOf(response.headers), strict: true },
-        adopt: (offset, bytes) => leaders.adopt(listed.manifest, { url: listed.listedUrl, offset, bytes }),
-        canPeersContinue: () => false,
-      });
-      const piece = response.status === 206 && (await part.read().catch(() => undefined));
-      part.cancel();
-      return Boolean(piece);
-    };
-    const starts = new Set([0, sizeBytes - 1 - ((sizeBytes - 1) % pieceBytes)]);
-    return (await Promise.all(Array.from(starts, (start) => verify(start).catch(() => false)))).every(
-      Boolean,
-    );
   }
 
   #fetch({ start, end }: ByteRange): Promise<Response> {

@@ -5,6 +5,7 @@ import { isMarked } from "../../platform/origin/mark.ts";
 import { deleteCatalogue, readCatalogues } from "../../platform/store/listed-files.ts";
 import { keyOf } from "../../platform/urls.ts";
 import { isPersonal } from "../personal.ts";
+import { isPublished, isServed } from "./published-manifests.ts";
 
 /** A file that a manifest lists. */
 export interface ListedFile {
@@ -18,8 +19,10 @@ export interface ListedFile {
   readonly root: Uint8Array;
   readonly hashes: Uint8Array;
   readonly manifest: string;
-  /** When the manifest was published, ms since 1970, if its origin says so. Files that are not newer are as listed. */
+  /** When the manifest was published, ms since 1970, if its origin says so. */
   readonly publishedAt: number | undefined;
+  /** Whether the origin serves the manifest that lists it now. */
+  readonly isCurrent: () => Promise<boolean>;
   /** An element with `data-rivulet` names it, by which the site's owner vouches that it matches the manifest. */
   readonly isOptedIn: boolean;
 }
@@ -37,7 +40,7 @@ export class KnownManifests {
   readonly loaded: Promise<void>;
   readonly #known = new Map<string, KnownManifest>();
   readonly #optedIn = new Set<string>();
-  /** Manifests that `dropUnpublished` has requested. Once is enough, as a Service Worker lives for minutes. */
+  /** Manifests that `dropUnpublished` has found. Once is enough, as a Service Worker lives for minutes. */
   readonly #checked = new Set<string>();
 
   constructor(readStored = readCatalogues) {
@@ -54,11 +57,12 @@ export class KnownManifests {
   /** The file of a URL; undefined when no known manifest lists it. */
   find(url: string): ListedFile | undefined {
     const key = keyOf(url);
-    for (const [manifest, { byUrl, publishedAt }] of this.#known) {
+    for (const [manifest, { byUrl, publishedAt, content }] of this.#known) {
       const entry = byUrl.get(url);
       if (!entry) continue;
-      const [listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes] = entry;
-      const file = { listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes };
+      const [listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes, version] = entry;
+      const isCurrent = () => isPublished(version ?? { url: manifest, content });
+      const file = { listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes, isCurrent };
       return { ...file, url: key, manifest, publishedAt, isOptedIn: this.#optedIn.has(key) };
     }
     return undefined;
@@ -81,14 +85,19 @@ export class KnownManifests {
     dropOldest(this.#optedIn, MAX_OPTED_IN);
   }
 
-  /** Forgets manifests that the site does not publish any more, as one that has removed Rivulet. */
-  async dropUnpublished(isInUse: (manifest: string) => boolean): Promise<void> {
-    for (const manifest of this.#known.keys()) {
+  /** Forgets manifests that the site does not publish any more. True if that is all of them, and all of `earlier`. */
+  async dropUnpublished(isInUse: (manifest: string) => boolean, earlier: Iterable<string>): Promise<boolean> {
+    const manifests = new Set([...this.#known.keys(), ...earlier]);
+    let dropped = 0;
+    for (const manifest of manifests) {
       if (isInUse(manifest) || this.#checked.has(manifest)) continue;
-      this.#checked.add(manifest);
-      const response = await fetch(manifest, { method: "HEAD", cache: "no-cache" }).catch(() => undefined);
-      if (response?.status === 404 || response?.status === 410) await this.#drop(manifest);
+      const isFound = await isServed(manifest);
+      if (isFound) this.#checked.add(manifest);
+      if (isFound !== false) continue;
+      await this.#drop(manifest);
+      dropped++;
     }
+    return dropped > 0 && dropped === manifests.size;
   }
 
   /** Forgets the files of an earlier deployment, which no engine replaces while the visitor is alone. */

@@ -29,10 +29,14 @@ export class PersistentMap<Value> {
     this.#save();
   }
 
-  /** The visitor has withdrawn their consent. */
+  /** The visitor has withdrawn their consent, or the site has removed Rivulet. */
   forget(): void {
     this.#mayStore = false;
     this.#values.clear();
+  }
+
+  keys(): Iterable<string> {
+    return this.#values.keys();
   }
 
   get(name: string): Value | undefined {

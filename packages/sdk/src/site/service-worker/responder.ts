@@ -234,8 +234,14 @@ export class Responder {
     if (!isExpected || match === "other") return this.#passThrough(response);
     const isKept = mayBeCached && this.#listed.sizeBytes < LARGE_FILE_BYTES;
     // A file that is not certain to be the listed one is adopted later, if the browser's cache has it (http-cache.ts).
-    if (match !== "listed" && (isKept || (this.#parts.isDownload && (mayBeCached || match === "unknown"))))
-      return this.#passThrough(response);
+    const isAdoptedLater = isKept || (this.#parts.isDownload && (mayBeCached || match === "unknown"));
+    // A known file is verified here instead, or each revalidation with its outdated ETag would download it again.
+    const isVerified =
+      match === "listed" ||
+      (match === "same-length" &&
+        !this.#parts.isDownload &&
+        this.#parts.heads.get(this.#listed)?.isConfirmed);
+    if (isAdoptedLater && !isVerified) return this.#passThrough(response);
     if (match === "unknown")
       return status === 200 && !this.#parts.isPlayer ? this.#copy(response) : this.#passThrough(response);
     const first = this.#sources.fromResponse(response, this.#range, match);
@@ -243,7 +249,11 @@ export class Responder {
       const proved = first.match();
       if (proved === "unknown" && match !== "listed") return;
       const isCached = proved === "listed" && isKept && status === 200;
-      this.#parts.heads.record(this.#listed, headers, { isListed: proved !== "other", isCached });
+      const isListed = proved !== "other";
+      // A range that matches says nothing about the rest.
+      const isWhole = proved === "listed" && this.#range.end - this.#range.start === this.#listed.sizeBytes;
+      const isConfirmed = isWhole || (isListed && this.#validation.isProved(headers));
+      this.#parts.heads.record(this.#listed, headers, { isListed, isCached, isConfirmed });
     });
   }
 

@@ -35,5 +35,6 @@ interface ClientMessage extends ExtendableEvent {
 export interface FetchEvent extends ExtendableEvent {
   readonly request: Request;
   readonly clientId: string;
+  readonly resultingClientId?: string;
   respondWith(response: Promise<Response>): void;
 }

@@ -1,6 +1,7 @@
 import { second } from "../../base/time.ts";
 import { type Load, observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
+import { DATABASE } from "../../platform/store/indexeddb-records.ts";
 import { within } from "../../platform/timers.ts";
 import { mayFetchSite } from "../csp.ts";
 import { downloadSupport } from "../download-support.ts";
@@ -22,6 +23,7 @@ import { PageRoutes } from "./page-routes.ts";
 import { PeerHistory } from "./peer-history.ts";
 import { PersonalFiles } from "./personal-files.ts";
 import { isPlayer, Players } from "./players.ts";
+import { isServed } from "./published-manifests.ts";
 import type { FetchEvent, ServiceWorkerScope } from "./scope.ts";
 import { yieldToSiteServiceWorker } from "./site-service-worker.ts";
 import { OriginHeads } from "./validation.ts";
@@ -106,13 +108,20 @@ if (isStandalone && new URLSearchParams(scope.location.search).has(STAND_IN))
     event.waitUntil(claim("", {}).finally(() => scope.registration.unregister())),
   );
 
+/** The ids of pages that have sent a message, and so have the script tag. */
+const taggedPages = new Set<string>();
+/** The site's script, style sheet or image that was requested last. */
+let lastAsset = scope.location.href;
+
 scope.addEventListener("message", (event) => {
   const message = event.data as ToServiceWorker | undefined;
   // The listeners of the site's own Service Worker expect other messages.
-  if (message?.rivulet) event.stopImmediatePropagation();
+  if (!message?.rivulet) return;
+  event.stopImmediatePropagation();
   const pageId = event.source?.id ?? "";
+  taggedPages.add(pageId);
   const { manifests, leaders, partLookups } = routes.of(pageId);
-  switch (message?.rivulet) {
+  switch (message.rivulet) {
     case "guarded":
       return players.setGuarded(pageId);
     case "waiting":
@@ -248,12 +257,25 @@ scope.addEventListener("fetch", (event) => {
   if (isPlayer(request)) recordPlayer(event.clientId, request.url);
   if (request.mode === "navigate") {
     if (mayFetch && request.method === "GET") void loaded.then(() => nextPages.opened(request.url));
-    const isLed = (manifest: string) => shared.leaders.get(manifest) !== undefined;
     // Without `waitUntil`, which would keep the next Service Worker from activating. An idle one lives longer than this.
-    setTimeout(() => void shared.manifests.dropUnpublished(isLed), LEADS_WITHIN_MS);
+    setTimeout(() => void retireIfRemoved(taggedPages.has(event.resultingClientId ?? "")), LEADS_WITHIN_MS);
   }
+  if (/^(script|style|image)$/.test(request.destination) && fileRequestOf(request, scope.location.origin))
+    lastAsset = request.url;
   if (request.method === "GET") void loaded.then(() => recordRequest(event));
 });
+
+/** Deletes the store and unregisters, once the site has neither the script tag nor a manifest. */
+async function retireIfRemoved(hasTag: boolean): Promise<void> {
+  const isLed = (manifest: string) => shared.leaders.get(manifest) !== undefined;
+  const areGone = await shared.manifests.dropUnpublished(isLed, hasTag ? [] : peerHistory.records.keys());
+  if (!areGone || hasTag) return;
+  // In an outage, every URL may get a 404 or a maintenance page.
+  if (!(await isServed(scope.location.href)) && !(await isServed(lastAsset))) return;
+  for (const records of persistent) records.forget();
+  indexedDB.deleteDatabase(DATABASE);
+  if (isStandalone) await scope.registration.unregister();
+}
 
 /** Nobody else sees the requests of Web Workers, and of iframes without the script tag. */
 function recordRequest({ request: { url, headers, mode }, clientId }: FetchEvent): void {

@@ -5,6 +5,7 @@ import { second } from "../../base/time.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import { HEADS } from "../../platform/store/indexeddb-records.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
+import { resultWithin } from "../../platform/timers.ts";
 import { isPrivate } from "../personal.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
@@ -15,6 +16,9 @@ const CACHEABLE = { "cache-control": "max-stale=0", pragma: "max-stale=0" };
 
 /** Statuses with which a server refuses a Range header that the page may not have sent. */
 const RANGE_REFUSED = new Set([400, 416, 501]);
+
+/** How much later than the probe the manifest may arrive. It may be on another host, which is down. */
+const MANIFEST_WAIT_MS = second;
 
 /**
  * Validates with the origin that a request would still get the listed file, which may have changed since the manifest was
@@ -42,24 +46,23 @@ export class Validation {
     const confirmed = await this.#heads.takeEarly(this.#listed);
     if (confirmed) return confirmed;
     const headers = headersOf(known);
-    // Earlier releases took compressed files for listed ones.
-    if (contentEncoding(headers)) return this.probe();
-    if (isFresh(known) || (isPlaying && headers.has("content-type"))) return headers;
-    const [etag, modified] = [headers.get("etag"), headers.get("last-modified")];
-    if (!etag && !modified) return this.probe();
-    const condition = etag ? { "if-none-match": etag } : { "if-modified-since": modified ?? "" };
+    if (!known.isConfirmed) return this.probe();
+    if (isFresh(known) || isPlaying) return headers;
+    const etag = headers.get("etag");
+    // If-Modified-Since would get a 304 for the older file of a rollback.
+    if (!etag) return this.probe();
     const range = this.#request.headers.get("range");
-    const response = await this.fetch({ ...condition, ...(range !== null && { range }) });
+    const response = await this.fetch({ "if-none-match": etag, ...(range !== null && { range }) });
     // After a redirect it may be the same file, but relative URLs in it mean other files.
     if (response.type === "opaqueredirect") return fetchNetwork(this.#request);
     if (response.status !== 304) return response;
     for (const [name, value] of response.headers) headers.set(name, value);
-    this.#heads.record(this.#listed, headers, { isListed: true, isCached: false });
-    return headers;
+    return this.#accept(headers);
   }
 
   /** For a file of which nothing is known: requests one byte. */
   async probe(): Promise<Headers | Response> {
+    const isCurrent = this.#listed.isCurrent();
     const response = await this.fetch({ range: "bytes=0-0" }).catch(() => undefined);
     // One byte of a pre-compressed file cannot be decoded, which looks like a network error.
     if (!response) return fetchNetwork(this.#request);
@@ -68,19 +71,18 @@ export class Validation {
     this.ignoresRanges = status === 200;
     if (status !== 206 && type !== "opaqueredirect" && !RANGE_REFUSED.has(status)) return response;
     void response.body?.cancel().catch(() => undefined);
-    const isListed = this.compare(response) === "listed";
-    if (status < 400) this.#heads.record(this.#listed, headers, { isListed, isCached: false });
-    return isListed ? headers : fetchNetwork(this.#request);
+    if (await this.confirms(response, isCurrent)) return this.#accept(headers);
+    if (status < 400 && this.compare(response) !== "listed")
+      this.#heads.record(this.#listed, headers, { isListed: false, isCached: false });
+    return fetchNetwork(this.#request);
   }
 
   /** Validates before the page's request, for `revalidate`. With HEAD, an origin that ignores ranges sends no body. */
   early(): void {
     const validate = async () => {
+      const isCurrent = this.#listed.isCurrent();
       const response = await this.fetch({ range: "bytes=0-0" }, "HEAD");
-      if (this.compare(response) !== "listed") return undefined;
-      const headers = headersOfProbe(response);
-      this.#heads.record(this.#listed, headers, { isListed: true, isCached: false });
-      return headers;
+      return (await this.confirms(response, isCurrent)) ? this.#accept(headersOfProbe(response)) : undefined;
     };
     this.#heads.setEarly(
       this.#listed,
@@ -89,9 +91,40 @@ export class Validation {
   }
 
   compare(response: Response): Match {
+    return compareResponse(response, this.#listed, this.isProved(response.headers));
+  }
+
+  /**
+   * Whether the listed bytes may stand in for a response's body. Unless its headers prove that, only the origin's current
+   * manifest can: a peer's word is worth nothing, and a rollback may keep a file's length.
+   */
+  async confirms(response: Response, isCurrent = this.#listed.isCurrent()): Promise<boolean> {
+    const { headers } = response;
+    if (this.compare(response) !== "listed") return false;
+    if (this.isProved(headers)) return true;
+    const earlier = this.#confirmed;
+    if (earlier && ["etag", "last-modified"].some((name) => earlier.get(name) !== headers.get(name)))
+      return false;
+    return (await resultWithin(MANIFEST_WAIT_MS, isCurrent)) === true;
+  }
+
+  /** The origin promises that the file never changes, or names it by the ETag that the listed bytes had. */
+  isProved(headers: Headers): boolean {
+    const etag = headers.get("etag");
+    return (
+      (etag !== null && etag === this.#confirmed?.get("etag")) ||
+      /immutable/i.test(headers.get("cache-control") ?? "")
+    );
+  }
+
+  get #confirmed(): Headers | undefined {
     const known = this.#heads.get(this.#listed);
-    const [, etag] = (known?.isListed && known.headers.find(([name]) => name === "etag")) || [];
-    return compareResponse(response, this.#listed, etag);
+    return known?.isConfirmed ? headersOf(known) : undefined;
+  }
+
+  #accept(headers: Headers): Headers {
+    this.#heads.record(this.#listed, headers, { isListed: true, isCached: false, isConfirmed: true });
+    return headers;
   }
 
   /** Requests the file past the browser's cache. The origin may choose it by the page's `Accept`, cookies or referrer. */
@@ -105,29 +138,42 @@ export class Validation {
 }
 
 /**
- * What a response's headers say about a file. `listed`: it is the listed one. `same-length`: it may be, but nothing proves
- * it. `other`: it is another file, or one that was chosen for this visitor. `unknown`: they say nothing.
+ * What a response's headers say about a file. `listed`: they agree with the manifest, which is no proof (see `confirms`).
+ * `same-length`: it may have been edited since. `other`: it is another file, or one that was chosen for this visitor.
+ * `unknown`: they say nothing.
  */
 export type Match = "listed" | "same-length" | "other" | "unknown";
 
-/** Compressed formats: an edited file has another length. */
-const LENGTH_PROVES =
+/** Unlike text and data, these formats are rarely rewritten between two deployments. */
+const STATIC_FORMATS =
   /^(image\/(?!svg|bmp)|video\/|audio\/(?!(x-)?wav)|font\/woff|application\/(zip|gzip|pdf|wasm|vnd\.openxml))/;
 
-/** False where a response of the right length would prove nothing. */
-export function canBeMatched({ mediaType, publishedAt, isOptedIn }: ListedFile): boolean {
-  return isOptedIn || publishedAt !== undefined || LENGTH_PROVES.test(mediaType ?? "");
+/** A hexadecimal content hash in a file's name. Digits alone may be a date. */
+const HASHED_NAME = /\b(?=\w*\d[a-f])[\da-f]{8,}\.[^/]+$/;
+
+/** False where no response would be `listed`. */
+export function canBeMatched(listed: ListedFile): boolean {
+  return listed.publishedAt !== undefined || !mayBeEdited(listed, null);
 }
 
-/** `etag`: that of an earlier response which was the listed file. */
+/** Whether a file may have been replaced without a new manifest. `modified`: its Last-Modified. */
+function mayBeEdited(
+  { listedUrl, mediaType, publishedAt, isOptedIn }: ListedFile,
+  modified: string | null,
+): boolean {
+  if (HASHED_NAME.test(listedUrl)) return false;
+  if (modified && publishedAt) return Date.parse(modified) > publishedAt;
+  return !isOptedIn && !STATIC_FORMATS.test(mediaType ?? "");
+}
+
 export function compareResponse(
   { status, headers, redirected, type }: Response,
-  { sizeBytes, mediaType, publishedAt = 0, isOptedIn }: ListedFile,
-  etag: string | undefined,
+  listed: ListedFile,
+  isProved: boolean,
 ): Match {
   if (redirected || /^opaque/.test(type) || (status !== 200 && status !== 206)) return "other";
   if (variesByVisitor(headers.get("vary"))) return "other";
-  if (isPrivate(headers) && !isOptedIn) return "other";
+  if (isPrivate(headers) && !listed.isOptedIn) return "other";
   const isPart = status === 206;
   // Browsers request parts without compression. An origin that compresses them all the same stores the file compressed.
   if (isPart && contentEncoding(headers)) return "other";
@@ -136,14 +182,8 @@ export function compareResponse(
     ? /\/(\d+)$/.exec(headers.get("content-range") ?? "")?.[1]
     : !contentEncoding(headers) && headers.get("content-length");
   if (!length) return "unknown";
-  if (Number(length) !== sizeBytes) return "other";
-  const isProved =
-    isOptedIn ||
-    (etag !== undefined && headers.get("etag") === etag) ||
-    /immutable/i.test(headers.get("cache-control") ?? "") ||
-    LENGTH_PROVES.test(headers.get("content-type") ?? mediaType ?? "") ||
-    Date.parse(headers.get("last-modified") ?? "") <= publishedAt;
-  return isProved ? "listed" : "same-length";
+  if (Number(length) !== listed.sizeBytes) return "other";
+  return isProved || !mayBeEdited(listed, headers.get("last-modified")) ? "listed" : "same-length";
 }
 
 /** Beyond this the oldest are dropped. */
@@ -187,10 +227,10 @@ export class OriginHeads {
   record(
     { url, root }: ListedFile,
     headers: Headers,
-    { isListed, isCached }: Pick<OriginHead, "isListed" | "isCached">,
+    state: Pick<OriginHead, "isListed" | "isCached" | "isConfirmed">,
   ): void {
     const kept = [...headers].filter(([name]) => !RESPONSE_HEADERS.has(name));
-    this.records.set(url, { root, isListed, isCached, headers: kept, saidAt: Date.now() });
+    this.records.set(url, { root, ...state, headers: kept, saidAt: Date.now() });
   }
 }
 
