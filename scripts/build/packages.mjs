@@ -25,7 +25,7 @@ const SDK_MODULES = {
   call: `${SDK}/room/call/index.ts`,
 };
 
-const SDK_NODE_MODULES = { "room-node": `${SDK}/room/node.ts` };
+const SDK_NODE_MODULES = { "room-node": `${SDK}/room/node.ts`, vite: `${SDK}/cli/prepare/vite.ts` };
 
 /** Run beside a page that shares files. A module without imports, so that it may be served from anywhere on a site. */
 const SDK_WORKERS = { "rivulet-share-worker": `${SDK}/share/browser/worker.ts` };

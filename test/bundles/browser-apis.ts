@@ -12,7 +12,7 @@ import { root } from "../../scripts/root.mjs";
  */
 
 export const DIST = join(root, "packages/sdk/dist");
-const NODE_ENTRIES = ["cli.js", "room-node.js"];
+const NODE_ENTRIES = ["cli.js", "room-node.js", "vite.js"];
 
 /** The built files that browsers load, as paths. */
 export function builtForBrowsers(): string[] {

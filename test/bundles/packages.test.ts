@@ -166,7 +166,7 @@ test("room-node has the exports of room, and says what to install when WebRTC is
 test("the SDK's modules and its script need nothing that is not in them", async () => {
   const dist = join(packageFolder("sdk"), "dist");
   for (const file of await readdir(dist, { recursive: true })) {
-    if (!file.endsWith(".js") || /^(cli\.js|room-node\.js|node-chunks)/.test(file)) continue;
+    if (!file.endsWith(".js") || /^(cli\.js|room-node\.js|vite\.js|node-chunks)/.test(file)) continue;
     assert.doesNotMatch(await readFile(join(dist, file), "utf8"), /^import .*from "[^.]/m, file);
   }
 });

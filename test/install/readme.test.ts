@@ -33,7 +33,7 @@ test("the README's quick start works after a Vite build for a subpath", async (t
   assert.equal(await page.evaluate("started"), true);
 });
 
-test("the README's quick start works after a VitePress build, which hydrates the marked image", async (t) => {
+test("the README's quick start works after a VitePress build, which hydrates the page", async (t) => {
   const folder = await project(t, ["vitepress@1"], {
     "docs/index.md": `# Alps
 
@@ -51,5 +51,4 @@ const count = ref(0);
   await page.waitForFunction(
     'document.querySelector("#count").click(), document.querySelector("#count").textContent > 0',
   );
-  assert.equal(await page.evaluate("document.images[0].dataset.rivuletState"), "done");
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { root } from "../../scripts/root.mjs";
@@ -26,7 +26,7 @@ export const PHOTO = Buffer.concat([
 
 /**
  * Types the README's steps in a project whose `dist` shows PHOTO, and serves that folder under `base`. A second visitor
- * must then get the image from the first.
+ * on a page that links to it must then get the image from the first.
  */
 export async function typeQuickStart(context: TestContext, folder: string, base = "/") {
   const site = await startTestOrigin({
@@ -34,9 +34,10 @@ export async function typeQuickStart(context: TestContext, folder: string, base 
     cacheControl: "max-age=600",
   });
   context.after(() => site.close());
+  writeFileSync(join(folder, "dist/start.html"), '<!doctype html><a href="index.html">Alps</a>');
   const port = await freePort();
   const line = prepare.replace("wss://signal.example", `ws://127.0.0.1:${port}`);
-  assert.match(await typeIn(folder, line), /^Prepared dist\n.*Marked +1 image/s);
+  assert.match(await typeIn(folder, line), /^Prepared dist\n/);
   assert.match(await typeIn(folder, line), /^dist is up to date/);
   const serverLine = server.replace("https://www.example", site.url).replace("3478", `${await freePort()}`);
   await keepRunning(context, folder, `${serverLine} --port ${port}`, /ws:\/\//);
@@ -45,13 +46,10 @@ export async function typeQuickStart(context: TestContext, folder: string, base 
   const shown = "document.images[0]?.naturalWidth > 0";
   const first = await visit(context, url);
   await first.page.waitForFunction(shown);
-  await first.page.evaluate("Rivulet.current.fetch(document.images[0].src).then((file) => file.blob())");
-  await first.page.waitForFunction("navigator.serviceWorker.controller");
-  // By default nothing waits for a peer, and on one machine the origin is the faster.
-  await typeIn(folder, `${line} --set patience-ms=60000`);
-  const second = await visit(context, url);
+  const second = await visit(context, `${site.url}${base}start.html`);
+  await waitForStats(second, ({ prefetchedBytes = 0 }) => prefetchedBytes >= PHOTO.length);
+  await second.page.goto(url);
   await second.page.waitForFunction(shown);
-  await waitForStats(second, ({ peerBytes }) => peerBytes >= PHOTO.length);
   assert.deepEqual([...first.complaints(), ...second.complaints()], []);
   return second;
 }

@@ -1,7 +1,7 @@
-import { randomBytes } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
-import { readFile, rename, rm, stat } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { mkdir, readFile, rename, rm, stat } from "node:fs/promises";
+import { basename, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import zlib from "node:zlib";
 import { unwritable, writeDraft } from "./output-file.ts";
@@ -30,12 +30,18 @@ export function precompressedNames(name: string): string[] {
 export class FileChanges {
   readonly #drafts: { readonly draft: string; readonly location: string }[] = [];
   readonly #outdated: string[] = [];
+  readonly #originals: string | undefined;
 
-  private constructor() {}
+  private constructor(originals: string | undefined) {
+    this.#originals = originals;
+  }
 
-  /** Applies what `plan` writes, in that order, unless it throws. */
-  static async apply<T>(plan: (changes: FileChanges) => Promise<T>): Promise<T> {
-    const changes = new FileChanges();
+  /**
+   * Applies what `plan` writes, in that order, unless it throws.
+   * @param originals a folder for the copies that another compressor made; they return when their file has its old bytes again
+   */
+  static async apply<T>(plan: (changes: FileChanges) => Promise<T>, originals?: string): Promise<T> {
+    const changes = new FileChanges(originals);
     const discard = () => {
       for (const { draft } of changes.#drafts.splice(0)) rmSync(draft, { force: true });
     };
@@ -58,18 +64,36 @@ export class FileChanges {
    * @throws RivuletError `file-unwritable`.
    */
   async write(location: string, bytes: Buffer): Promise<boolean> {
-    const old = await readFile(location).catch(() => undefined);
+    const old = await readIfFile(location);
     if (old?.equals(bytes)) return false;
     // The copies come first: if the program is killed in between, the next run still finds the file outdated.
     for (const [extension, compress] of Object.entries(PRECOMPRESSED)) {
       const copy = location + extension;
-      if (!(await stat(copy).catch(() => undefined))?.isFile()) continue;
-      if (compress) await this.#draft(copy, await compress(bytes));
+      const [oldCopy, original] = await Promise.all([
+        readIfFile(copy),
+        readIfFile(this.#originalOf(copy, bytes)),
+      ]);
+      const kept = old && this.#originalOf(copy, old);
+      if (oldCopy && kept && !(await compress?.(old))?.equals(oldCopy)) await this.#draft(kept, oldCopy);
+      const newCopy = original ?? (oldCopy && (await compress?.(bytes)));
+      if (newCopy) await this.#draft(copy, newCopy);
       // Without it, a server sends the file itself.
-      else this.#outdated.push(copy);
+      else if (oldCopy) this.#outdated.push(copy);
     }
     await this.#draft(location, bytes);
     return true;
+  }
+
+  delete(location: string): void {
+    this.#outdated.push(location, ...precompressedNames(location));
+  }
+
+  /** The folder may be deployed, so the name cannot be guessed without the file's contents. */
+  #originalOf(copy: string, bytes: Buffer): string | undefined {
+    const folder = this.#originals;
+    return (
+      folder && join(folder, createHash("sha256").update(relative(folder, copy)).update(bytes).digest("hex"))
+    );
   }
 
   async #draft(location: string, bytes: Buffer): Promise<void> {
@@ -77,10 +101,15 @@ export class FileChanges {
     try {
       const old = await stat(location).catch(() => undefined);
       if (old && !old.isFile()) throw new Error(`${basename(location)} is not a regular file`);
+      if (dirname(location) === this.#originals) await mkdir(this.#originals, { recursive: true });
       this.#drafts.push({ draft, location });
       await writeDraft(draft, bytes, old);
     } catch (cause) {
       throw unwritable(location, cause);
     }
   }
+}
+
+export async function readIfFile(location: string | undefined): Promise<Buffer | undefined> {
+  return location === undefined ? undefined : readFile(location).catch(() => undefined);
 }

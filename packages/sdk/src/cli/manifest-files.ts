@@ -48,20 +48,26 @@ export async function saveManifest(
   return isNew || hasNewParts;
 }
 
-/** The date of a part that no index names is the time when it was retired. */
+/** Deletes a manifest, and the parts that no other manifest names. */
+export async function removeManifest(location: string): Promise<void> {
+  await FileChanges.apply(async (changes) => changes.delete(location));
+  await removeOldParts(dirname(location), new Set(), undefined).catch(() => {});
+}
+
+/** The date of a part that no index names is the time when it was retired. Without `current`, none waits to expire. */
 async function removeOldParts(
   folder: string,
   previous: ReadonlySet<string>,
-  current: ReadonlySet<string>,
+  current: ReadonlySet<string> | undefined,
 ): Promise<void> {
   const partsFolder = join(folder, PARTS_FOLDER);
   const expired = new Map<string, string>();
   for (const name of await readdir(partsFolder)) {
     const id = /^([0-9a-f]{64})\.json(\.gz|\.br|\.zst)?$/.exec(name)?.[1];
-    if (id === undefined || current.has(id)) continue;
+    if (id === undefined || current?.has(id)) continue;
     const file = join(partsFolder, name);
     if (previous.has(id)) await touch(file);
-    else if ((await stat(file)).mtimeMs < Date.now() - RETIRED_PART_MS) expired.set(file, id);
+    else if (!current || (await stat(file)).mtimeMs < Date.now() - RETIRED_PART_MS) expired.set(file, id);
   }
   if (expired.size === 0) return;
   // Other indexes in this folder have their parts in the same place.

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { brotliCompressSync, gzipSync } from "node:zlib";
+import fc from "fast-check";
 import { HtmlPage } from "#sdk/cli/prepare/html-page.ts";
-import { MARK_SCRIPT } from "#sdk/cli/prepare/marks.ts";
-import { hashSource } from "#sdk/cli/prepare/page-policy.ts";
 import { detectRoot } from "#sdk/cli/prepare/page-urls.ts";
-import { preparePage, type SiteSetup } from "#sdk/cli/prepare/prepare-page.ts";
+import { preparePage, restorePage, type SiteSetup } from "#sdk/cli/prepare/prepare-page.ts";
 
 const SETUP: SiteSetup = {
   root: "/",
   attributes: new Map([["data-signal", "wss://signal.example"]]),
-  worker: undefined,
+  ownWorkers: [],
   minImageBytes: 100,
   minLinkBytes: 100,
   sizes: new Map(
@@ -22,14 +22,21 @@ const UNMARKED = {
   minLinkBytes: Number.POSITIVE_INFINITY,
 };
 const TAG =
-  '<script src="/rivulet.js" data-manifest="/rivulet.json" data-signal="wss://signal.example" data-rivulet-prepared async></script>';
-const INLINE = `<script data-rivulet-prepared>${MARK_SCRIPT}</script>`;
+  '<script src="/rivulet.js" data-manifest="/rivulet.json" data-worker="/rivulet-sw.js" data-signal="wss://signal.example" data-rivulet-prepared async></script>';
+/** What `--mark` of 6bb4ea7 added. */
+const INLINE = "<script data-rivulet-prepared>{const d=document}</script>";
 const HELD = ' data-rivulet-auto="loading" loading="lazy"';
 
 function prepare(source: string | Buffer, setup = SETUP, path = "index.html") {
   const page = new HtmlPage(Buffer.from(source));
   const result = preparePage(page, path, setup);
   return { ...result, bytes: page.bytes(), text: page.bytes().toString() };
+}
+
+function restore(source: Buffer) {
+  const page = new HtmlPage(source);
+  restorePage(page, "index.html");
+  return page.bytes();
 }
 
 /** ① is the place of the inline script, ② that of the tag, and ③ that of a mark. What is in ⟨⟩ is added too. */
@@ -66,23 +73,63 @@ const ENCODINGS: Record<string, (text: string) => Buffer> = {
 for (const [name, pattern] of Object.entries(PAGES))
   test(`a page with ${name} keeps all its bytes, in any encoding and after any earlier run`, () => {
     const original = pattern.replace(/[①②③]|⟨.*?⟩/gs, "");
-    const tagged = pattern.replace(/[⟨⟩]/g, "").replace("②", TAG);
-    const other = { ...SETUP, root: "/x/", worker: "sw.js", attributes: new Map([["data-debug", "é"]]) };
+    const tagged = pattern.replace(/[⟨⟩]/g, "");
+    const other = { ...SETUP, root: "/x/", attributes: new Map([["data-debug", "é"]]) };
     for (const [encoding, encode] of Object.entries(ENCODINGS)) {
-      const marked = encode(tagged.replace("①", () => INLINE).replace("③", HELD));
-      assert.deepEqual(prepare(encode(original)).bytes, marked, encoding);
-      assert.deepEqual(prepare(marked).bytes, marked, encoding);
-      assert.deepEqual(prepare(prepare(marked, other).bytes).bytes, marked, encoding);
-      assert.deepEqual(prepare(marked, UNMARKED).bytes, encode(tagged.replace(/[①③]/g, "")), encoding);
+      const tag = encoding.startsWith("UTF-16") ? TAG.replace("async", 'async charset="utf-8"') : TAG;
+      const plain = tagged.replace(/[①③]/g, "");
+      const marked = encode(plain.replace("②", tag.replace(">", ' data-prefetch="/index.html">')));
+      const released = encode(tagged.replace("①", INLINE).replace("②", TAG).replace("③", HELD));
+      for (const earlier of [encode(original), marked, released, prepare(marked, other).bytes]) {
+        assert.deepEqual(prepare(earlier).bytes, marked, encoding);
+        assert.deepEqual(prepare(earlier, UNMARKED).bytes, encode(plain.replace("②", tag)), encoding);
+        assert.deepEqual(restore(earlier), encode(original), encoding);
+      }
     }
   });
+
+const MARKUP = [
+  ..."<!doctype html>|<html>|<head>|</head>|<body>|</body>|<title>é</title>|<title>|<meta charset=utf-8>".split(
+    "|",
+  ),
+  ..."<link href=a.css>|<base href=/x/>|<script defer src=a.js></script>|<script>|</script>|<template>".split(
+    "|",
+  ),
+  ..."<!--|-->|<table>|<td>|<svg>|</svg>|<select>|<frameset>|<noscript>|</noscript>|<p>|é|<|<img src=a.jpg>".split(
+    "|",
+  ),
+  ..."<a href=a.zip>|<A/download\nhref='a.pdf'>|</a>|\n|\r\n|\n  |\t| ".split("|"),
+  '<meta http-equiv="Content-Security-Policy" content="img-src *">',
+];
+
+test("any markup, after any runs, is restored byte for byte", () => {
+  const patient = { ...SETUP, root: undefined, attributes: new Map([["data-patience-ms", "900"]]) };
+  const property = fc.property(
+    fc.array(fc.constantFrom(...MARKUP), { maxLength: 16, size: "max" }),
+    fc.constantFrom(...Object.values(ENCODINGS)),
+    fc.array(fc.constantFrom(SETUP, UNMARKED, patient), { minLength: 1, maxLength: 3 }),
+    (markup, encode, setups) => {
+      const built = encode(markup.join(""));
+      assert.deepEqual(restore(setups.reduce((bytes, setup) => prepare(bytes, setup).bytes, built)), built);
+    },
+  );
+  fc.assert(property, { numRuns: 300, seed: 68 });
+});
+
+test("a page that is compressed, or in an unknown encoding, is left alone and reported", () => {
+  for (const html of Object.values(PAGES))
+    for (const bytes of [gzipSync(html), brotliCompressSync(html), Buffer.from(html, "utf16le")]) {
+      assert.deepEqual(prepare(bytes).bytes, bytes);
+      assert.match(prepare(bytes).notes.join(), /before you compress/);
+    }
+});
 
 test("the tag is not put inside an element that is never closed", () => {
   for (const open of ["<title>x", "<script>x", "<template>", "<style>"])
     assert.equal(prepare(`<head>${open}`).text, `<head>${TAG}${open}`);
 });
 
-test("only large listed images are marked, and none that the page wants early or loads itself", () => {
+test("large listed images are marked in the tag, and their elements stay as they are", () => {
   const marked = [
     "<img src=/a.jpg#x>",
     '<img src=" grün &amp;.jpg ">',
@@ -93,19 +140,14 @@ test("only large listed images are marked, and none that the page wants early or
     ...["small.jpg", "missing.jpg", "a.jpg?v=1", "//cdn.example/a.jpg", "http://["].map(
       (url) => `<img src="${url}">`,
     ),
-    ...["loading=eager", "fetchpriority=high", "data-src=b.jpg", "data-rivulet"].map(
-      (more) => `<img src=a.jpg ${more}>`,
-    ),
-    "<link rel=preload as=image href=/a.jpg><img src=a.jpg>",
-    '<link rel=preload as=image imagesrcset="a.jpg 2x"><img src=a.jpg>',
     "<base href=/x/><img src=a.jpg>",
   ];
   for (const html of marked) assert.equal(prepare(html).images, 1, html);
-  for (const html of left) assert.doesNotMatch(prepare(html).text, /data-rivulet-auto/, html);
-  assert.match(
-    prepare(prepare("<img src=a.jpg loading=lazy>").text, UNMARKED).text,
-    /<img src=a.jpg loading=lazy>$/,
-  );
+  for (const html of [...marked, ...left])
+    assert.equal(prepare(html).text.replace(/<script.*script>/, ""), html);
+  for (const html of left) assert.doesNotMatch(prepare(html).text, /data-prefetch/, html);
+  const full = '<img src="https://www.example/x/a.jpg"><img src="/x/a.jpg"><img src="//cdn.example/x/a.jpg">';
+  assert.equal(prepare(full, { ...SETUP, root: "https://www.example/x/" }).images, 2);
 });
 
 test("links to archives and links with download are marked, and links that open a file are not", () => {
@@ -144,24 +186,25 @@ test("a CSP stays as it is and covers the scripts; what it lacks is reported", (
   const under = (policy: string, more = "") =>
     prepare(
       `<head><meta http-equiv="Content-Security-Policy" content="${policy}">${more}</head><img src=a.jpg>`,
+      UNMARKED,
     );
   const strict = under("default-src 'self'");
   assert.ok(strict.text.endsWith(`'self'">${TAG}</head><img src=a.jpg>`));
-  assert.match(strict.notes.join(), /add wss:\/\/signal.example to connect-src.*add 'sha256-/);
+  assert.match(strict.notes.join(), /add wss:\/\/signal.example to connect-src/);
   for (const policy of [
     "img-src 'self'",
     "script-src 'self' 'unsafe-inline'; connect-src wss:",
-    `script-src 'self' ${hashSource(MARK_SCRIPT)}; connect-src wss://*.example`,
+    `script-src 'self'; connect-src wss://*.example`,
   ]) {
     assert.deepEqual(under(policy).notes, [], policy);
-    assert.ok(under(policy).text.includes(`${policy}">${INLINE}`), policy);
+    assert.ok(under(policy).text.includes(`${policy}">${TAG}`), policy);
   }
   assert.match(
     under("script-src 'strict-dynamic' 'self' 'unsafe-inline' 'sha256-x'").notes.join(),
-    /Rivulet is blocked.*To mark/,
+    /Rivulet is blocked/,
   );
   const nonced = under("script-src 'nonce-N'", '<script nonce="N"></script>');
-  assert.deepEqual([nonced.notes, nonced.text.match(/nonce="N"/g)?.length], [[], 3]);
+  assert.deepEqual([nonced.notes, nonced.text.match(/nonce="N"/g)?.length], [[], 2]);
 });
 
 test("the site's URL path is detected from the URLs of its own files", () => {

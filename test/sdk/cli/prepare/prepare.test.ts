@@ -3,7 +3,8 @@ import { createHash } from "node:crypto";
 import { chmodSync, lstatSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { brotliDecompressSync, gunzipSync } from "node:zlib";
+import { brotliDecompressSync, gunzipSync, gzipSync } from "node:zlib";
+import { RETIRING_WORKER } from "#sdk/cli/prepare/retiring-worker.ts";
 import { parseManifest } from "#sdk/content/manifest.ts";
 import { fullTest } from "#test/support/full.ts";
 import { filesIn, plant, runCli } from "../../../support/cli/run-cli.ts";
@@ -90,6 +91,7 @@ test("after an error no file has changed, and none is left over", async (t) => {
       (folder: string) => writeFileSync(join(folder, "rivulet.js"), "mine"),
       /rivulet.js" is not Rivulet's script/,
     ],
+    [(folder: string) => writeFileSync(join(folder, "rivulet.json"), "{}"), /is not a manifest/],
     [(folder: string) => mkdirSync(join(folder, "rivulet.js")), /rivulet.js is not a regular file/],
     [(folder: string) => mkdirSync(join(folder, "rivulet.json")), /rivulet.json" is not a regular file/],
   ] as const;
@@ -107,6 +109,13 @@ test("after an error no file has changed, and none is left over", async (t) => {
 test("a site's own Service Worker is noticed, and the tag names it once it imports Rivulet's", async (t) => {
   const sites = [
     ["sw.js", {}],
+    [
+      "index.service.worker.js",
+      {
+        "index.html": `${PAGE}<script src="a.js"></script><script>start({ worker: "index.service.worker.js" })</script>`,
+        "a.js": "navigator.serviceWorker.register(config.worker)",
+      },
+    ],
     [
       "offline.js",
       { "index.html": `${PAGE}<script>navigator.serviceWorker.register("offline.js?v=2")</script>` },
@@ -131,6 +140,79 @@ test("a site's own Service Worker is noticed, and the tag names it once it impor
     assert.equal((await prepare(folder)).stderr, "");
     assert.ok(read(folder, "docs/b.htm").includes(`data-worker="/${name}"`));
   }
+});
+
+test("a Service Worker competes only for the pages of its scope", async (t) => {
+  const register = (args: string) => `<script>navigator.serviceWorker.register(${args})</script>`;
+  const home = PAGE + register('"/sw.js", { scope: "/push/" }') + register('"/docs/offline.js"');
+  const folder = plant(t, { ...SITE, "index.html": home, "sw.js": "", "docs/offline.js": "" });
+  const { stderr } = await prepare(folder);
+  assert.deepEqual(stderr.match(/(?<=line to )[^,]+/g), ["docs/offline.js"]);
+  assert.match(read(folder, "index.html"), /data-worker="\/rivulet-sw.js"/);
+  assert.doesNotMatch(read(folder, "docs/b.htm"), /data-worker/);
+});
+
+/** As Workbox, Angular and Blazor list a page. */
+const precachesOf = (page: string) => ({
+  "sw.js": `precacheAndRoute([{url:"index.html",revision:"${createHash("md5").update(page).digest("hex")}"}]) // é`,
+  "ngsw.json": `{"hashTable":{"/index.html":"${createHash("sha1").update(page).digest("hex")}"}}`,
+  "service-worker-assets.js": `[{"hash":"sha256-${createHash("sha256").update(page).digest("base64")}"}]`,
+});
+
+test("known precache lists follow the pages, and any other list is reported", async (t) => {
+  const other = precachesOf(PAGE)["sw.js"];
+  const folder = plant(t, { ...SITE, ...precachesOf(PAGE), "precache-manifest.1f.js": other });
+  assert.match(
+    (await prepare(folder)).stderr,
+    /precache-manifest.1f.js has hashes of pages that have changed/,
+  );
+  await prepare(folder, "--set", "consent=required");
+  for (const [name, text] of Object.entries(precachesOf(read(folder, "index.html"))))
+    assert.equal(read(folder, name), text);
+  assert.equal(read(folder, "precache-manifest.1f.js"), other);
+
+  // Relative tags make equal pages differ.
+  const twins = plant(t, { "index.html": "<head>", "a/index.html": "<head>", ...precachesOf("<head>") });
+  assert.match((await prepare(twins)).stderr, /ngsw.json has hashes/);
+});
+
+test("--remove gives back the build byte for byte, but for a Service Worker that retires itself", async (t) => {
+  const folder = plant(t, {
+    ...SITE,
+    ...precachesOf(PAGE),
+    "get.html": "<title>x</title><a href=a.zip>",
+    "a.zip": "zip",
+    "index.html.gz": gzipSync(PAGE, { level: 1 }),
+    "index.html.zst": "of another compressor",
+    "docs/b.htm.gz": gzipSync(PAGE, { level: 9 }),
+  });
+  const contents = () => new Map(filesIn(folder).map((name) => [name, readFileSync(join(folder, name))]));
+  const expected = contents().set("rivulet-sw.js", Buffer.from(RETIRING_WORKER));
+  for (const flags of [["--mark", "--mark-bytes", "1", "--split"], ["--remove"], []]) {
+    assert.equal((await prepare(folder, ...flags)).status, 0);
+    assert.match((await runCli(["prepare", folder, "--remove"])).stdout, /^Removed Rivulet/);
+    assert.deepEqual(contents(), expected);
+  }
+});
+
+test("--remove changes nothing while a page needs the scripts", async (t) => {
+  for (const html of ['<script src="/rivulet.js"></script>', '<img data-rivulet="/a.jpg">']) {
+    const folder = plant(t, { ...SITE, "own.html": PAGE + html });
+    await prepare(folder);
+    const before = snapshot(folder);
+    assert.match((await prepare(folder, "--remove")).stderr, /"own.html" has .* and run this again/);
+    assert.deepEqual(snapshot(folder), before);
+  }
+});
+
+test("the summary says what a next page can save, or why that is nothing", async (t) => {
+  const site = { ...SITE, "index.html": "<title>x</title>" };
+  assert.match((await prepare(plant(t, site))).stdout, /Saves +up to 68.4 KiB on a next page/);
+  assert.match((await prepare(plant(t, SITE))).stdout, /Saves +nothing on a next page/);
+  assert.match(
+    (await prepare(plant(t, { ...site, "sw.js": "" }))).stdout,
+    /Saves +nothing.*Service Worker is off/,
+  );
 });
 
 fullTest("a site of thousands of files gets a split manifest, unless it asks for one file", async (t) => {

@@ -1,6 +1,6 @@
 import { parseUrl } from "../../platform/urls.ts";
 import { textOf } from "../prepare/html-page.ts";
-import { REGISTRATION } from "../prepare/own-service-worker.ts";
+import { registrationsIn } from "../prepare/own-service-worker.ts";
 import { type Found, fail, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import type { HttpResponse } from "./http-client.ts";
 import { loadScript, otherRelease, urlIn } from "./scripts.ts";
@@ -48,8 +48,8 @@ export async function checkServiceWorker(
 
   const other = setup.html
     .all("script")
-    .flatMap((one) => [...textOf(one).matchAll(REGISTRATION)])
-    .map(([, , path = ""]) => parseUrl(path, setup.base))
+    .flatMap((one) => registrationsIn(textOf(one)))
+    .map(({ url: path }) => parseUrl(path, setup.base))
     .find((one) => one && one.pathname !== url.pathname && setup.url.href.startsWith(folderOf(one)));
   const findings = [
     otherRelease(script, version),

@@ -14,10 +14,13 @@ export class HtmlPage {
   readonly doctypeEnd: number | undefined;
   /** The source, without its BOM. */
   readonly text: string;
+  /** The file as it was read. */
+  readonly source: Buffer;
   readonly #encode: (text: string) => Buffer;
   readonly #edits: { readonly start: number; readonly end: number; readonly text: string }[] = [];
 
   constructor(bytes: Buffer) {
+    this.source = bytes;
     ({ text: this.text, encode: this.#encode } = decodeLosslessly(bytes));
     const document = parse(this.text, { sourceCodeLocationInfo: true });
     const doctype = document.childNodes.find(({ nodeName }) => nodeName === "#documentType");
@@ -36,6 +39,10 @@ export class HtmlPage {
     return this.elements.filter(
       ({ tagName, sourceCodeLocation }) => names.includes(tagName) && sourceCodeLocation?.startTag,
     );
+  }
+
+  get isUtf16(): boolean {
+    return ["fffe", "feff"].includes(this.source.toString("hex", 0, 2));
   }
 
   get baseHref(): string {

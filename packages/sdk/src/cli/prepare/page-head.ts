@@ -4,7 +4,6 @@ import { isPolicy } from "./page-policy.ts";
 /** Where scripts go in a page's `<head>`, which may have no tags of its own. */
 export class PageHead {
   readonly #page: HtmlPage;
-  readonly #start: number;
   readonly #end: number;
   /** The first module or deferred script. */
   readonly #deferred: Element | undefined;
@@ -20,22 +19,17 @@ export class PageHead {
     // The charset must stay within the first 1024 bytes, and a CSP covers only what follows it.
     const leading = [...page.all("meta").filter(isCharset).slice(0, 1), ...children.filter(isPolicy)];
     const opening = page.all("html", "head").at(-1);
-    this.#start = Math.max(
+    const start = Math.max(
       (opening && locationOf(opening).startTag?.endOffset) ?? page.doctypeEnd ?? 0,
       ...leading.map((meta) => locationOf(meta).endOffset),
     );
     this.#deferred = children.find(isDeferred);
     const last = children.at(-1);
     const { startOffset = 0, endOffset = 0 } = last ? locationOf(last) : {};
-    this.#end = Math.max(this.#start, endOffset);
+    this.#end = Math.max(start, endOffset);
     this.#indent =
       /\r?\n[ \t]*$/.exec(page.text.slice(Math.max(0, startOffset - 80), startOffset))?.[0] ?? "";
     for (const script of earlier) this.#remove(script);
-  }
-
-  /** Before the style sheets, for which an inline script would stop the parser. */
-  prepend(html: string): void {
-    this.#page.replace(this.#start, this.#start, html);
   }
 
   /** Last, where frameworks that hydrate the whole document tolerate it, and on its own line if the others are. */

@@ -1,4 +1,4 @@
-import { CspPolicy, type CspRequest, sriHash } from "../csp-policy.ts";
+import { CspPolicy, type CspRequest } from "../csp-policy.ts";
 import { attributeOf, type Element, type HtmlPage } from "./html-page.ts";
 
 /** Stands for the site's unknown origin. */
@@ -38,9 +38,4 @@ export class PagePolicy {
 
 export function isPolicy(meta: Element): boolean {
   return attributeOf(meta, "http-equiv")?.toLowerCase() === "content-security-policy";
-}
-
-/** What allows an inline script in `script-src`. */
-export function hashSource(script: string): string {
-  return `'${sriHash("sha256", script)}'`;
 }

@@ -14,11 +14,13 @@ export class PageUrls {
   /** What the page's URLs are relative to. */
   readonly #base: URL;
 
-  /** @param root the URL path of the site's folder, with a slash at both ends; undefined if it is unknown */
+  /** @param root the URL of the site's folder or its path, with a slash at the end; undefined if it is unknown */
   constructor(page: HtmlPage, path: string, root: string | undefined) {
+    const { origin } = new URL(root ?? "/", ORIGIN);
     const baseUnder = (folder: string) =>
-      parseUrl(page.baseHref, ORIGIN + folder + path) ?? new URL(ORIGIN + folder + path);
-    this.#root = root ?? (baseUnder(ANYWHERE).pathname.startsWith(ANYWHERE) ? ANYWHERE : "/");
+      parseUrl(page.baseHref, origin + folder + path) ?? new URL(origin + folder + path);
+    this.#root =
+      root?.replace(origin, "") ?? (baseUnder(ANYWHERE).pathname.startsWith(ANYWHERE) ? ANYWHERE : "/");
     this.#base = baseUnder(this.#root);
   }
 

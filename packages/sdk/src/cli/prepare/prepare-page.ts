@@ -1,16 +1,17 @@
+import { RivuletError } from "../../base/errors.ts";
 import { attributeOf, type Element, formatAttributes, type HtmlPage } from "./html-page.ts";
-import { MARK_SCRIPT, type MarkCounts, markElements } from "./marks.ts";
+import { countImages, replaceMarks } from "./marks.ts";
+import type { OwnServiceWorker } from "./own-service-worker.ts";
 import { PageHead } from "./page-head.ts";
-import { hashSource, PagePolicy } from "./page-policy.ts";
+import { PagePolicy } from "./page-policy.ts";
 import { PageUrls } from "./page-urls.ts";
 
 export interface SiteSetup {
-  /** The URL path of the site's folder; undefined for relative URLs. */
+  /** The URL of the site's folder, or its path; undefined for relative URLs. */
   readonly root: string | undefined;
   /** The tag's attributes that are the same on every page. They replace `data-worker`. */
   readonly attributes: ReadonlyMap<string, string>;
-  /** The path of the Service Worker; undefined for none. */
-  readonly worker: string | undefined;
+  readonly ownWorkers: readonly OwnServiceWorker[];
   /** `Infinity`: nothing of that kind is marked. */
   readonly minImageBytes: number;
   readonly minLinkBytes: number;
@@ -18,8 +19,14 @@ export interface SiteSetup {
   readonly sizes: ReadonlyMap<string, number>;
 }
 
-export interface PreparedPage extends MarkCounts {
+export interface PreparedPage {
+  /** How many are marked. */
+  readonly images: number;
+  readonly links: number;
+  /** The site's Service Worker that keeps Rivulet's from this page. */
+  readonly rival?: string | undefined;
   readonly hasTag: boolean;
+  readonly hasWorker?: boolean;
   /** What the site's owner should know; each is followed by the names of its pages. */
   readonly notes: readonly string[];
 }
@@ -34,45 +41,73 @@ export function preparePage(page: HtmlPage, path: string, setup: SiteSetup): Pre
   const urls = new PageUrls(page, path, setup.root);
   const policy = new PagePolicy(page);
   const nonce = policy.nonce === undefined ? [] : [["nonce", policy.nonce] as const];
+  const { earlier, byHand } = tagsIn(page);
+  const head = new PageHead(page, earlier);
+  const sizeOf = (url: string) => setup.sizes.get(urls.pathOf(url) ?? "") ?? 0;
+  const isServed = !byHand || attributeOf(byHand, "data-manifest") !== undefined;
+  const links = replaceMarks(page, (url) => isServed && sizeOf(url) >= setup.minLinkBytes);
+  if (byHand) {
+    const hasWorker = (attributeOf(byHand, "data-worker") ?? "off") !== "off";
+    return { hasTag: true, hasWorker, images: 0, links, notes: handTagNotes(byHand, setup) };
+  }
+
+  // One scope has one Service Worker, so Rivulet's would compete with the site's own.
+  const own = setup.ownWorkers.find(({ scope }) => path.startsWith(scope));
+  const rival = own?.importsRivulet || setup.attributes.has("data-worker") ? undefined : own?.path;
+  // A site that waits for peers runs its modules after the tag, so that they find `Rivulet.controlled`.
+  const isPatient = Number(setup.attributes.get("data-patience-ms")) > 0;
+  const attributes = new Map([
+    ["src", urls.urlOf("rivulet.js")],
+    ["data-manifest", urls.urlOf("rivulet.json")],
+    ...(rival ? [] : [["data-worker", urls.urlOf(own?.path ?? "rivulet-sw.js")] as const]),
+    ...setup.attributes,
+    ...nonce,
+    [PREPARED, ""],
+    [isPatient ? "defer" : "async", ""],
+  ]);
+  // Unless its response names a charset, a script is decoded in the page's encoding.
+  if (page.isUtf16) attributes.set("charset", "utf-8");
+  // No element changes: the page prefetches those of its own files that the browser has not loaded yet.
+  const hasWorker = (attributes.get("data-worker") ?? "off") !== "off";
+  const images = hasWorker ? countImages(page, (url) => sizeOf(url) >= setup.minImageBytes) : 0;
+  if (images > 0) {
+    const named = [urls.urlOf(path).replaceAll(",", "%2C"), attributes.get("data-prefetch")];
+    attributes.set("data-prefetch", named.filter(Boolean).join());
+  }
+  const tag = `<script${formatAttributes(attributes)}></script>`;
+  if (isPatient) head.insertBeforeDeferred(tag);
+  else head.append(tag);
+  return { hasTag: true, hasWorker, images, links, rival, notes: policyNotes(policy, setup) };
+}
+
+/**
+ * Takes out what any run has added.
+ * @throws RivuletError `file-unwritable` if the page would break without Rivulet's scripts.
+ */
+export function restorePage(page: HtmlPage, path: string): PreparedPage {
+  const { earlier, byHand } = tagsIn(page);
+  const isDependent = (element: Element) =>
+    attributeOf(element, "data-rivulet") || attributeOf(element, "data-rivulet-srcset");
+  if (byHand || page.elements.some(isDependent)) {
+    const advice = byHand
+      ? "a Rivulet tag that you wrote. Remove it"
+      : "data-rivulet in place of src. Change it back";
+    throw new RivuletError("file-unwritable", `"${path}" has ${advice}, and run this again.`);
+  }
+  new PageHead(page, earlier);
+  return { hasTag: false, images: 0, links: replaceMarks(page, () => false), notes: [] };
+}
+
+function tagsIn(page: HtmlPage): { readonly earlier: Element[]; readonly byHand: Element | undefined } {
   const scripts = page.all("script");
   const earlier = scripts.filter((script) => attributeOf(script, PREPARED) !== undefined);
-  const byHand = scripts.find((script) => !earlier.includes(script) && isRivuletTag(script));
-  const notes = byHand ? handTagNotes(byHand, setup) : policyNotes(policy, setup);
-
-  const isServed = !byHand || attributeOf(byHand, "data-manifest") !== undefined;
-  const mayRun = policy.allows({ kind: "script", url: undefined, inline: MARK_SCRIPT, nonce: policy.nonce });
-  if (!mayRun && Number.isFinite(setup.minImageBytes) && page.all("img").length > 0)
-    notes.push(`To mark images, add ${hashSource(MARK_SCRIPT)} to script-src in the CSP of`);
-  const counts = markElements(page, {
-    minImageBytes: isServed && mayRun ? setup.minImageBytes : Number.POSITIVE_INFINITY,
-    minLinkBytes: isServed ? setup.minLinkBytes : Number.POSITIVE_INFINITY,
-    sizeOf: (url) => setup.sizes.get(urls.pathOf(url) ?? "") ?? 0,
-    pathOf: (url) => urls.pathOf(url),
-  });
-
-  const head = new PageHead(page, earlier);
-  if (counts.images > 0)
-    head.prepend(`<script${formatAttributes([[PREPARED, ""], ...nonce])}>${MARK_SCRIPT}</script>`);
-  if (!byHand) {
-    // A site that waits for peers runs its modules after the tag, so that they find `Rivulet.controlled`.
-    const isPatient = Number(setup.attributes.get("data-patience-ms")) > 0;
-    const attributes = new Map([
-      ["src", urls.urlOf("rivulet.js")],
-      ["data-manifest", urls.urlOf("rivulet.json")],
-      ...(setup.worker === undefined ? [] : [["data-worker", urls.urlOf(setup.worker)] as const]),
-      ...setup.attributes,
-      ...nonce,
-      [PREPARED, ""],
-      [isPatient ? "defer" : "async", ""],
-    ]);
-    const tag = `<script${formatAttributes(attributes)}></script>`;
-    if (isPatient) head.insertBeforeDeferred(tag);
-    else head.append(tag);
-  }
-  return { hasTag: true, ...counts, notes };
+  return { earlier, byHand: scripts.find((script) => !earlier.includes(script) && isRivuletTag(script)) };
 }
 
 function whyNoTag(page: HtmlPage, path: string): string | undefined {
+  // Brotli has no magic number, so binary data is told by its control characters.
+  if (!/^\s*<[!?a-z]/i.test(page.text) && /(?!\s)[^ -\uffff]/.test(page.text))
+    return "Run this before you compress pages, and save them as UTF-8. There is no tag in the binary data of";
   const isAmp = page
     .all("html")
     .some(({ attrs }) => attrs.some(({ name }) => name === "amp" || name === "⚡"));

@@ -4,12 +4,13 @@ import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { type ListedFile, unreadable } from "../../platform/node/listed-file.ts";
-import { FileChanges } from "../file-changes.ts";
+import { FileChanges, readIfFile } from "../file-changes.ts";
 import { listFolder } from "../manifest-builder.ts";
 import { HtmlPage } from "./html-page.ts";
-import { findOwnServiceWorker, type OwnServiceWorker } from "./own-service-worker.ts";
+import { findOwnServiceWorkers } from "./own-service-worker.ts";
 import { detectRoot } from "./page-urls.ts";
-import { type PreparedPage, preparePage, type SiteSetup } from "./prepare-page.ts";
+import { Precaches } from "./precache.ts";
+import { type PreparedPage, preparePage, restorePage, type SiteSetup } from "./prepare-page.ts";
 import { isRivuletScript } from "./scripts.ts";
 
 export interface SiteOptions
@@ -20,17 +21,21 @@ export interface SiteOptions
   readonly include: readonly string[];
   /** The locations of the manifest and the scripts. */
   readonly omit: readonly string[];
-  /** By name. */
-  readonly scripts: ReadonlyMap<string, Buffer>;
-  readonly onPage: (done: number, total: number) => void;
+  /** By name; undefined deletes one. */
+  readonly scripts: ReadonlyMap<string, Buffer | undefined>;
+  readonly isRemoving: boolean;
+  readonly onPage?: (done: number, total: number) => void;
 }
 
 export interface PreparedSite {
   readonly root: string | undefined;
-  readonly ownWorker: OwnServiceWorker | undefined;
+  readonly precacheNotes: readonly string[];
   readonly changedScripts: number;
   readonly pages: readonly (PreparedPage & { readonly name: string; readonly isChanged: boolean })[];
 }
+
+/** Has the compressed copies that `--remove` could not produce again. */
+export const ORIGINALS_FOLDER = ".rivulet-originals";
 
 /** How many pages, from the top down, are searched for the site's URL path and its Service Worker. */
 const SURVEYED_PAGES = 20;
@@ -38,52 +43,54 @@ const PAGES_AT_ONCE = 8;
 
 /** Copies the scripts and edits the pages; after an error, no file has changed. */
 export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
-  const { directory, scripts, attributes } = options;
+  const { directory, scripts } = options;
   const listing = await listFolder(options);
   const files = new Map(listing.files.map((file) => [file.path, file]));
   const pageFiles = pagesAmong(listing.files, directory);
   const surveyed = new Map<string, HtmlPage>();
   for (const file of pageFiles.slice(0, SURVEYED_PAGES)) surveyed.set(file.path, await readPage(file));
   const root = options.root ?? detectRoot(surveyed, (path) => files.has(path));
-  const ownWorker = attributes.has("data-worker")
-    ? undefined
-    : await findOwnServiceWorker(surveyed, files, root);
+  const ownWorkers = await findOwnServiceWorkers(surveyed, files, root);
   // A page's size changes with its marks, and precompressed files bypass peers.
   const markable = [...files.values()].filter(({ name }) => !isPage(name) && !isPrecompressed(name));
   const setup: SiteSetup = {
     ...options,
     root,
-    // One scope has one Service Worker, so Rivulet's would compete with the site's own.
-    worker: ownWorker ? (ownWorker.importsRivulet ? ownWorker.path : undefined) : "rivulet-sw.js",
+    ownWorkers,
     sizes: new Map(markable.map(({ path, sizeBytes }) => [path, sizeBytes])),
   };
 
-  return FileChanges.apply(async (changes) => {
-    let changedScripts = 0;
-    for (const [name, bytes] of scripts) {
-      const location = join(directory, name);
-      const old = await readFile(location).catch(() => undefined);
-      if (old && !isRivuletScript(name, old))
-        throw new RivuletError(
-          "file-unwritable",
-          `"${location}" is not Rivulet's script. Rename or delete it.`,
-        );
-      if (await changes.write(location, bytes)) changedScripts++;
-    }
-    const pages: PreparedSite["pages"][number][] = [];
-    let done = 0;
-    await forEachConcurrently(pageFiles, PAGES_AT_ONCE, async (file, index) => {
-      const page = surveyed.get(file.path) ?? (await readPage(file));
-      const prepared = preparePage(page, file.path, setup);
-      pages[index] = {
-        ...prepared,
-        name: file.name,
-        isChanged: await changes.write(file.location, page.bytes()),
-      };
-      options.onPage(++done, pageFiles.length);
-    });
-    return { root, ownWorker, changedScripts, pages };
-  });
+  return FileChanges.apply(
+    async (changes) => {
+      let changedScripts = 0;
+      for (const [name, bytes] of scripts) {
+        const location = join(directory, name);
+        const old = await readIfFile(location);
+        if (old && !isRivuletScript(name, old))
+          throw new RivuletError(
+            "file-unwritable",
+            `"${location}" is not Rivulet's script. Rename or delete it.`,
+          );
+        if (!bytes) changes.delete(location);
+        else if (await changes.write(location, bytes)) changedScripts++;
+      }
+      const pages: PreparedSite["pages"][number][] = [];
+      const precaches = new Precaches();
+      let done = 0;
+      await forEachConcurrently(pageFiles, PAGES_AT_ONCE, async (file, index) => {
+        const page = surveyed.get(file.path) ?? (await readPage(file));
+        const prepared = (options.isRemoving ? restorePage : preparePage)(page, file.path, setup);
+        const bytes = page.bytes();
+        const isChanged = await changes.write(file.location, bytes);
+        if (isChanged) precaches.addPage(page.source, bytes);
+        pages[index] = { ...prepared, name: file.name, isChanged };
+        options.onPage?.(++done, pageFiles.length);
+      });
+      const precacheNotes = await precaches.update(listing.files, ownWorkers, changes);
+      return { root, precacheNotes, changedScripts, pages };
+    },
+    join(directory, ORIGINALS_FOLDER),
+  );
 }
 
 function isPage(name: string): boolean {

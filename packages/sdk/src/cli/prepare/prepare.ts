@@ -1,21 +1,24 @@
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { KIB, MIB } from "../../base/bytes.ts";
+import { RivuletError } from "../../base/errors.ts";
 import { normalizePath } from "../../content/url-path.ts";
 import { resolveFolder } from "../../platform/node/list-files.ts";
 import { badOption } from "../../platform/option-rules.ts";
-import { type Command, describeOptions, onlyOne } from "../command.ts";
-import { precompressedNames } from "../file-changes.ts";
+import { type Command, describeOptions, onlyOne, type Values } from "../command.ts";
+import { precompressedNames, readIfFile } from "../file-changes.ts";
 import { globsBelow } from "../folder-globs.ts";
 import { HashCache } from "../hash-cache.ts";
 import { buildManifest } from "../manifest-builder.ts";
-import { manifestLocations, saveManifest } from "../manifest-files.ts";
+import { manifestLocations, removeManifest, saveManifest } from "../manifest-files.ts";
 import { signalOption } from "../node-client.ts";
 import { printLines } from "../output.ts";
 import { outputLocation } from "../output-file.ts";
 import { isInteractive, openBar } from "../progress.ts";
-import { prepareSite } from "./prepare-site.ts";
+import { ORIGINALS_FOLDER, prepareSite, type SiteOptions } from "./prepare-site.ts";
+import { RETIRING_WORKER } from "./retiring-worker.ts";
 import { readScripts } from "./scripts.ts";
-import { notesOf, summaryOf } from "./summary.ts";
+import { notesOf, removalSummaryOf, summaryOf } from "./summary.ts";
 import { readTagOptions } from "./tag-options.ts";
 
 const MIN_IMAGE_BYTES = 64 * KIB;
@@ -25,11 +28,12 @@ const SPLIT_ABOVE_FILES = 3000;
 
 const ARGUMENTS = {
   "signal URL": "the signaling server, such as wss://signal.example; also RIVULET_SIGNAL",
-  mark: `let images from ${MIN_IMAGE_BYTES / KIB} KiB and download links from ${MIN_LINK_BYTES / MIB} MiB use peers on a first visit too;
-    they still load without JavaScript, or if rivulet.js fails`,
+  remove: "restore the build, and leave a rivulet-sw.js that cleans up in visitors' browsers",
+  mark: `let lazy images from ${MIN_IMAGE_BYTES / KIB} KiB and download links from ${MIN_LINK_BYTES / MIB} MiB use peers on a first visit;
+    no image element is changed`,
   "mark-bytes N": "with --mark: the minimum size for both",
   "set NAME=VALUE...": "add data-NAME to the tag, for example patience-ms=3000; repeatable",
-  "base PATH": "the URL path that DIR is served under, such as /docs/; detected from the pages by default",
+  "base PATH": "the URL or path that DIR is served under, such as /docs/; the path is detected by default",
   "exclude GLOB...": "neither edit nor list matching files; repeatable, as for rivulet manifest",
   "include GLOB...": "list files that are excluded by default; repeatable",
   split: `split the manifest into parts, which is the default above ${SPLIT_ABOVE_FILES} files`,
@@ -40,7 +44,8 @@ const ARGUMENTS = {
 export const prepareCommand: Command<typeof ARGUMENTS> = {
   summary: "add Rivulet to a built site: rivulet prepare DIR --signal URL",
   options: ARGUMENTS,
-  usage: `Usage: rivulet prepare DIR --signal URL [--mark] [--set NAME=VALUE]... [OPTIONS]
+  usage: `Usage: rivulet prepare DIR --signal URL [--set NAME=VALUE]... [OPTIONS]
+       rivulet prepare DIR --remove
 
 Adds Rivulet to the built site in DIR: copies the scripts, puts the script tag into every HTML page, and writes the
 manifest. Run it after each build, as the last step that changes files. Running it twice changes nothing.
@@ -50,28 +55,16 @@ ${describeOptions(ARGUMENTS)}
   async run({ values, positionals, terminal }) {
     const given = onlyOne(positionals, "folder");
     if (!given) throw badOption("Missing folder: rivulet prepare DIR --signal URL.");
-    if (values.split && values["no-split"]) throw badOption("Pass either --split or --no-split.");
-    // The tag gets the URL as it was written.
-    const signal = signalOption(values.signal) && (values.signal ?? process.env.RIVULET_SIGNAL);
-    const options = {
-      attributes: readTagOptions(signal, values.set ?? []),
-      root: values.base === undefined ? undefined : parseRoot(values.base),
-      ...parseMarking(values.mark === true, values["mark-bytes"]),
-      ...globsBelow(given, values),
-      directory: await resolveFolder(given),
-      scripts: await readScripts(),
-    };
-    const { directory, scripts } = options;
-    const output = await outputLocation(join(directory, "rivulet.json"));
-    const omit = [
-      ...manifestLocations(output),
-      ...[...scripts.keys()]
-        .flatMap((name) => [name, ...precompressedNames(name)])
-        .map((name) => join(directory, name)),
-    ];
+    const options = await readSiteOptions(given, values);
+    const { directory, scripts, omit, output } = options;
     const bar = openBar(terminal.stderr);
     const onPage = (done: number, total: number) => bar.show(done, total, `${done} of ${total} pages`);
-    const site = await prepareSite({ ...options, omit, onPage }).finally(bar.stop);
+    const site = await prepareSite({ ...options, onPage }).finally(bar.stop);
+    if (options.isRemoving) {
+      await removeManifest(output);
+      await rm(join(directory, ORIGINALS_FOLDER), { recursive: true, force: true });
+      return printLines(terminal.stdout, removalSummaryOf(given, site));
+    }
 
     const cache = values["no-cache"] ? undefined : await HashCache.open(directory);
     const splitAbove = values["no-split"] ? undefined : values.split ? 0 : SPLIT_ABOVE_FILES;
@@ -93,11 +86,44 @@ ${describeOptions(ARGUMENTS)}
   },
 };
 
-/** Returns a path with a slash at both ends. */
+/** @throws RivuletError `bad-option`, or `file-unwritable` if the manifest's name is taken. */
+export async function readSiteOptions(
+  given: string,
+  values: Values<typeof ARGUMENTS>,
+): Promise<SiteOptions & { readonly output: string }> {
+  if (values.split && values["no-split"]) throw badOption("Pass either --split or --no-split.");
+  const isRemoving = values.remove === true;
+  // The tag gets the URL as it was written.
+  const signal = signalOption(values.signal) && (values.signal ?? process.env.RIVULET_SIGNAL);
+  const options = {
+    attributes: isRemoving ? new Map() : readTagOptions(signal, values.set ?? []),
+    root: values.base === undefined ? undefined : parseRoot(values.base),
+    ...parseMarking(values.mark === true, values["mark-bytes"]),
+    ...globsBelow(given, values),
+  };
+  const directory = await resolveFolder(given);
+  const output = await outputLocation(join(directory, "rivulet.json"));
+  const old = await readIfFile(output);
+  if (old?.length && !old.includes('"resources"'))
+    throw new RivuletError("file-unwritable", `"${output}" is not a manifest. Rename or delete it.`);
+  const scripts = new Map<string, Buffer | undefined>(await readScripts());
+  if (isRemoving)
+    for (const name of scripts.keys())
+      scripts.set(name, name === "rivulet-sw.js" ? Buffer.from(RETIRING_WORKER) : undefined);
+  const names = [...scripts.keys()].flatMap((name) => [name, ...precompressedNames(name)]);
+  const omit = [
+    ...manifestLocations(output),
+    ...[...names, ORIGINALS_FOLDER].map((name) => join(directory, name)),
+  ];
+  return { ...options, directory, output, scripts, omit, isRemoving };
+}
+
+/** Ends the URL or the path with a slash. */
 function parseRoot(text: string): string {
   if (!/^(https?:\/\/|\/(?!\/))[^?#]*$/.test(text) || !URL.canParse(text, "https://site.invalid"))
     throw badOption(`--base must be the folder's URL or its path, such as /docs/, not "${text}".`);
-  return normalizePath(new URL(text, "https://site.invalid").pathname).replace(/\/?$/, "/");
+  const { origin, pathname } = new URL(text, "https://site.invalid");
+  return (text.startsWith("/") ? "" : origin) + normalizePath(pathname).replace(/\/?$/, "/");
 }
 
 function parseMarking(isMarking: boolean, minBytes: string | undefined) {

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { RivuletError } from "../../base/errors.ts";
+import { RETIRING_WORKER } from "./retiring-worker.ts";
 
 /** From `dist/cli.js`, from one of its chunks, and from this source file. */
 const DIST_FOLDERS = ["./", "../", "../../../dist/"];
@@ -21,5 +22,5 @@ export async function readScripts(): Promise<ReadonlyMap<string, Buffer>> {
 
 /** True for that script of any release, which may be replaced. Each names its source map. */
 export function isRivuletScript(name: string, bytes: Buffer): boolean {
-  return bytes.includes(`sourceMappingURL=${name}.map`);
+  return bytes.includes(`sourceMappingURL=${name}.map`) || bytes.toString() === RETIRING_WORKER;
 }

@@ -23,13 +23,35 @@ export function summaryOf(outcome: Outcome, isMarking: boolean): string[] {
   const tagged = pages.filter(({ hasTag }) => hasTag).length;
   return [
     isChanged ? `Prepared ${directory}` : `${directory} is up to date`,
-    `  Pages     ${counted(tagged, "page")} with the tag, for ${root === undefined ? "any URL path" : `the URL path ${root}`}`,
+    `  Pages     ${counted(tagged, "page")} with the tag, for ${root === undefined ? "any URL path" : root.replace(/^\//, "the URL path /")}`,
     ...(isMarking
-      ? [`  Marked    ${counted(total("images"), "image")}, ${counted(total("links"), "download link")}`]
+      ? [
+          `  Marked    ${counted(total("images"), "image")}, ${counted(total("links"), "download link")}`,
+          "            Images keep their src, so on a first view only lazy ones can come from peers",
+        ]
       : []),
     `  Scripts   rivulet.js and ${scripts - 1} more`,
     `  Manifest  rivulet.json: ${counted(manifest.files, "file")}, ${formatBytes(manifest.totalBytes)}${parts}`,
+    `  Saves     ${savingsOf(outcome)}`,
     "After deploying, test it: rivulet check URL",
+  ];
+}
+
+function savingsOf({ site, manifest: { nextPageBytes } }: Outcome): string {
+  if (!site.pages.some(({ hasTag }) => hasTag)) return "nothing: no page has the tag";
+  if (!site.pages.some(({ hasWorker }) => hasWorker))
+    return "nothing of pages' files: Rivulet's Service Worker is off";
+  const most = nextPageBytes.at(-1);
+  if (!most) return "nothing on a next page: none was found with listed files that the home page lacks";
+  const median = nextPageBytes[nextPageBytes.length >> 1] ?? 0;
+  return `up to ${formatBytes(most)} on a next page (median ${formatBytes(median)}) if a peer has seen it; little on a first page`;
+}
+
+export function removalSummaryOf(directory: string, { pages, precacheNotes }: PreparedSite): string[] {
+  return [
+    `Removed Rivulet from ${directory}: ${counted(pages.filter((page) => page.isChanged).length, "page")} restored.`,
+    "Keep deploying rivulet-sw.js: it deletes Rivulet's store and Service Worker when a visitor returns.",
+    ...precacheNotes,
   ];
 }
 
@@ -46,20 +68,17 @@ export function notesOf({ directory, site, manifest }: Outcome): string[] {
       : []),
     ...Array.from(notes, (note) => `${note} ${someOf(pagesWith(note))}.`),
     ...omissions(manifest, directory),
-    ...workerNotes(site),
+    ...site.precacheNotes,
+    ...[...new Set(site.pages.flatMap(({ rival }) => rival ?? []))].flatMap((path) =>
+      workerNotes(path, site.root),
+    ),
   ];
 }
 
-function workerNotes({ ownWorker, root }: PreparedSite): string[] {
-  if (!ownWorker) return [];
-  const name = decoded(ownWorker.path);
-  // Angular's Service Worker checks each page against a hash from the build.
-  const angular =
-    name === "ngsw-worker.js" ? ["The pages have changed, so regenerate ngsw.json with ngsw-config."] : [];
-  if (ownWorker.importsRivulet) return angular;
+function workerNotes(path: string, root: string | undefined): string[] {
+  const name = decoded(path);
   const folder = root ?? "../".repeat(name.split("/").length - 1);
   return [
-    ...angular,
     `The site has its own Service Worker, so Rivulet's is off. Add this first line to ${name}, and run this again:`,
     `  importScripts("${folder}rivulet-sw.js");`,
   ];
