@@ -12,6 +12,16 @@ import { startTestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { FRAMEWORK_SITES, IMAGES } from "./support/framework-sites.ts";
 
+/** The visitor reads until the Service Worker is told of the images, however busy the machine is. */
+const RECORD_STORED = `{
+  window.stored = [];
+  const { postMessage } = ServiceWorker.prototype;
+  ServiceWorker.prototype.postMessage = function (message, ...rest) {
+    if (message.rivulet === "prefetched") stored.push(...message.urls);
+    return postMessage.call(this, message, ...rest);
+  };
+}`;
+
 /** Follows the link, and returns the paths of the gallery's images. */
 async function openGallery(page: Page): Promise<string[]> {
   await page.evaluate("window.isSameDocument = true");
@@ -48,6 +58,7 @@ for (const site of FRAMEWORK_SITES)
       const context = await chromium.browser.createBrowserContext();
       contexts.add(context);
       const page = await context.newPage();
+      await page.evaluateOnNewDocument(RECORD_STORED);
       await page.goto(`${origin.url}/`);
       await page.waitForFunction(`window.Rivulet && ${site.isHydrated}`);
       return page;
@@ -63,7 +74,7 @@ for (const site of FRAMEWORK_SITES)
     origin.log.reset();
     const page = await visit();
     await waitFor(
-      () => page.evaluate(`${JSON.stringify(paths)}.every((path) => Rivulet.current?.has(path))`),
+      () => page.evaluate(`${JSON.stringify(paths)}.every((path) => stored.includes(origin + path))`),
       { seconds: 60 },
     );
     assert.deepEqual(await openGallery(page), paths);

@@ -191,6 +191,18 @@ test("a route without HTML leads to the lazy chunks of the app shell", async (t)
   );
 });
 
+test("a prerendered page does not lead to the chunks of all other routes", async (t) => {
+  const chunks = Array.from({ length: 40 }, (_, n) => `${n}.js`);
+  const html = "<script src=main.js></script>";
+  const texts = {
+    "200.html": html,
+    "p.html": html,
+    "main.js": chunks.map((name) => `import("./${name}")`).join(),
+  };
+  const { at } = await build(t, texts, chunks.join(" "));
+  assert.deepEqual([await at("p"), await at("other")], ["main.js", ["main.js", ...chunks].join(" ?")]);
+});
+
 test("what the home page loads is no saving of the next page", async (t) => {
   const home = "<a href=a>a</a><img src=logo.png>";
   const built = await build(

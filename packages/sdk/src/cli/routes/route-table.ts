@@ -58,7 +58,7 @@ export async function findRoutes(
   const shellPath = SHELLS.find(
     (path) => pages.includes(path) && (pages.length === 1 || !references.get(path)?.page?.hasLinks),
   );
-  const shell = shellPath && routes.get(routeKey(shellPath));
+  const shell = shellPath && graph.routeOf(shellPath, true);
   if (shell) routes.set(APP_SHELL, shell);
 
   const home = new Set(choosePaths(routes.get("")?.files ?? [], DESKTOP));

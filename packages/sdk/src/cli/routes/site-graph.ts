@@ -11,6 +11,8 @@ const MAX_DEPTH = 6;
 const MAX_FILES = 200;
 /** A larger folder that a script names is a catalogue, of which a page loads little. */
 const MAX_FOLDER_FILES = 16;
+/** A script with more lazy chunks is a router, and a prerendered page names its own. */
+const MAX_LAZY_FILES = 32;
 /** How many of a script's folders are tried as the base of its strings. */
 const MAX_BASES = 8;
 
@@ -23,8 +25,8 @@ export class SiteGraph {
   readonly #assets: ReadonlySet<string>;
   readonly #folders = new Map<string, string[]>();
   readonly #host: string | undefined;
-  /** Of the files that load the same on every page. */
-  readonly #edges = new Map<string, Route>();
+  /** They hold for every page from which none of the `relative` strings leads to a file. */
+  readonly #edges = new Map<string, Route & { readonly relative: readonly [string, Paths][] }>();
 
   /** @param base the folder's URL; without it, a full URL of any host may name a file */
   constructor(paths: readonly string[], references: ReadonlyMap<string, References>, base?: string) {
@@ -39,7 +41,7 @@ export class SiteGraph {
   }
 
   /** What a file loads, breadth first. Only a page has guesses. */
-  routeOf(start: string): Route {
+  routeOf(start: string, isShell = false): Route {
     const page = this.#references.get(start)?.page;
     const scope = { importMap: {}, ...page, base: (page && parseUrl(page.base, ROOT + start)?.href) ?? ROOT };
     const seen = new Set<string>();
@@ -59,7 +61,8 @@ export class SiteGraph {
         if (typeof file !== "string" || depth >= MAX_DEPTH) continue;
         const { files, guesses } = this.#edgesOf(file.replace(/\?.*/s, ""), scope);
         for (const one of files) queue.push([one, depth + 1]);
-        for (const one of guesses) later.push([one, depth + 1]);
+        if (isShell || file === start || guesses.length <= MAX_LAZY_FILES)
+          for (const one of guesses) later.push([one, depth + 1]);
       }
       return found;
     };
@@ -69,9 +72,14 @@ export class SiteGraph {
 
   #edgesOf(path: string, scope: Scope): Route {
     const references = this.#references.get(path);
-    let isScoped = references?.page !== undefined || Object.keys(scope.importMap).length > 0;
-    const known = isScoped ? undefined : this.#edges.get(path);
-    if (known || !references) return known ?? { files: [], guesses: [] };
+    if (!references) return { files: [], guesses: [] };
+    const isShared = (relative: readonly [string, Paths][]) =>
+      !references.page &&
+      Object.keys(scope.importMap).length === 0 &&
+      (scope.base === ROOT || !relative.some(([text, among]) => this.#find(text, scope.base, among)));
+    const known = this.#edges.get(path);
+    if (known && isShared(known.relative)) return known;
+    const relative: [string, Paths][] = [];
     const { page, urls, imports, lazyImports, strings } = references;
     const own = page ? scope.base : ROOT + path;
     const asset = (url: string, base = own) => this.#find(url, base, this.#assets);
@@ -87,7 +95,7 @@ export class SiteGraph {
     // A script's path may be relative to the script, the document, the site's root, or a folder that the script names.
     const anywhere = (text: string, among: Paths) => {
       const found = this.#find(text, own, among) || (isChunk(text) && this.#find(text, ROOT, among));
-      isScoped ||= !found && !/^(\/|https?:)/.test(text);
+      if (!found && !/^(\/|https?:)/.test(text)) relative.push([text, among]);
       return found || this.#find(text, scope.base, among) || this.#find(text, ROOT, among);
     };
     const names = strings.filter((text) => !text.endsWith("/"));
@@ -108,7 +116,7 @@ export class SiteGraph {
       ],
       guesses: [...guesses, ...named.filter(isChunk)],
     };
-    if (!isScoped) this.#edges.set(path, edges);
+    if (isShared(relative)) this.#edges.set(path, { ...edges, relative });
     return edges;
   }
 
