@@ -15,21 +15,3 @@ export function filesMatching(pathspec: string): string[] {
     .split("\0")
     .filter((file) => file !== "" && existsSync(join(root, file)));
 }
-
-/** Splits Markdown at its second-level headings. */
-export function sectionsOf(page: string): { heading: string; body: string }[] {
-  return page
-    .split(/^## /m)
-    .slice(1)
-    .map((section) => {
-      const [heading = "", ...lines] = section.split("\n");
-      return { heading, body: lines.join("\n") };
-    });
-}
-
-/** The cells of each table row that starts with code. */
-export function rowsOf(markdown: string): string[][] {
-  return Array.from(markdown.matchAll(/^\| (`.*)\|$/gm), ([, row = ""]) =>
-    row.split("|").map((cell) => cell.trim()),
-  );
-}

@@ -15,7 +15,7 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   trade: { name: "trade", seeders: 4, settings: { "patience-ms": "3000", "max-slowdown": "3" } },
 };
 
-/** The longest that a page may take with these settings, by the deadlines in docs/options.md. */
+/** The longest that a page may take with these settings, by the deadlines in docs/reference/options.md. */
 export function timeBudgetMs({ settings }: Scenario, plainMs: number): number {
   return Number(settings["max-slowdown"] ?? 1.1) * plainMs + 300 + Number(settings["patience-ms"] ?? 0);
 }

@@ -70,10 +70,10 @@ test("the dashboard is one that Grafana can read, with a panel's data in every p
   assert.equal(ids.size, panels.length);
 });
 
-test("the guide's table has every metric of the server's own, and none that is not", async (t) => {
-  const guide = read("docs/signaling/monitoring.md");
+test("the reference has exactly the metrics that a running server exports", async (t) => {
+  const page = read("docs/reference/metrics.md");
   const known = [...(await knownMetrics(t))].filter((name) => name.startsWith("rivulet_"));
-  const rows = [...guide.matchAll(/^\| `(rivulet_\w+)/gm)].map(([, name]) => name);
+  const rows = [...page.matchAll(/^- `(rivulet_\w+)/gm)].map(([, name]) => name);
   assert.deepEqual([...rows].sort(), known.sort());
 });
 

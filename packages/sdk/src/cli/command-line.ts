@@ -9,7 +9,7 @@ import { commandFor, LINK_ADVICE } from "./links.ts";
 import { printLines } from "./output.ts";
 
 /** Loaded on demand, since the libraries of the others would double the start of `rivulet manifest`. */
-const COMMANDS = new Map<string, () => Promise<Command<Record<never, string>>>>([
+export const COMMANDS = new Map<string, () => Promise<Command<Record<never, string>>>>([
   ["prepare", async () => (await import("./prepare/prepare.ts")).prepareCommand],
   ["check", async () => (await import("./check/check.ts")).checkCommand],
   ["manifest", async () => (await import("./manifest.ts")).manifestCommand],

@@ -23,7 +23,7 @@ const ARGUMENTS = {
   "out FILE": "write to FILE instead of standard output; FILE itself is excluded from the manifest",
   "exclude GLOB...": `exclude matching files, relative to DIR: * and ? match within a name, ** across folders, and a glob
     without / matches a name in any folder; repeatable`,
-  "include GLOB...": "override a default exclusion (see below); repeatable",
+  "include GLOB...": "override a default exclusion; repeatable",
   split: `write an index to FILE and its parts to rivulet-parts/ beside it, so that a page loads only
     the parts that it needs; for thousands of files. Older scripts cannot read it`,
   "no-cache": "hash every file, and neither read nor write the cache in ~/.cache/rivulet",

@@ -24,7 +24,7 @@ import { openSeedPeer, type SeedNetwork, type SeedPeer } from "./seed-peer.ts";
 import { SeededFolder } from "./seeded-folder.ts";
 
 const ARGUMENTS = {
-  "manifest FILE": `the output of \`rivulet manifest DIR\`, as a file or a URL; byte-identical to the one that the site serves
+  "manifest FILE": `the output of \`rivulet manifest DIR\`, as a file or a URL; byte-identical to the one that the site serves;
     without DIR, the URL of the live manifest that the pages name`,
   "playlist URL": "the live playlist or MPD that the players load, for pages that name no manifest",
   "guard URL":

@@ -6,28 +6,28 @@ import type { RivuletStats } from "./statistics.ts";
 
 /** The events of a `Rivulet`, by name. */
 export interface RivuletEvents {
-  /** Emitted when the stats changed, at most twice a second. Time played or stalled is no change by itself. */
+  /** The stats changed, at most twice a second. Time played or stalled is no change by itself. */
   stats: RivuletStats;
-  /** Emitted when a piece was verified, wherever it came from. */
+  /** A piece was verified, wherever it came from. */
   piece: {
     readonly path: string;
     readonly bytes: number;
     readonly source: { readonly from: "origin" | "peer" | "store"; readonly peer?: string };
   };
-  /** Emitted when a data channel to a peer opened. */
+  /** A data channel to a peer opened. */
   "peer-connected": { readonly peer: string };
-  /** Emitted when a peer's connection ended, whoever ended it. */
+  /** A peer's connection ended, whoever ended it. */
   "peer-disconnected": { readonly peer: string; readonly reason: string };
-  /** Emitted when a peer sent wrong bytes or broke the protocol, and was banned. */
+  /** A peer sent wrong bytes or broke the protocol, and was banned. */
   "peer-banned": { readonly peer: string; readonly reason: string };
-  /** Emitted when the connection to the signaling server changed. */
+  /** The connection to the signaling server changed. */
   tracker: { readonly state: RivuletStats["tracker"] };
-  /** Emitted when Rivulet runs with a manifest that did not load at first, or that replaces its live stream. */
+  /** Rivulet runs with a manifest that did not load at first, or that replaces its live stream. */
   recovered: { readonly state: "running" };
-  /** Emitted when a manifest, or a part of a split one, was added or removed. `urls`: all that are in use now. */
+  /** A manifest, or a part of a split one, was added or removed. `urls`: all that are in use now. */
   manifests: { readonly urls: readonly string[] };
   /**
-   * Emitted for a non-fatal error that the site's owner can fix: a bad option, no WebRTC, a stale manifest, no storage.
+   * A non-fatal error that the site's owner can fix: a bad option, no WebRTC, a stale manifest, no storage.
    * The page still gets every file, from the origin if necessary.
    */
   problem: RivuletError;

@@ -1,104 +1,119 @@
 import { MIB } from "../base/bytes.ts";
 import { DEFAULT_MEMORY_BYTES, DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
 
-/** The options of a `Rivulet`. Only `signal` is required. */
+/** See docs/reference/options.md. */
 export interface RivuletOptions {
-  /** The signaling server, a `ws:` or `wss:` URL. */
+  // Connection
+  /** The signaling server, a `ws:` or `wss:` URL. Required without `superPeers`. */
   readonly signal: string;
-  /**
-   * The URL of the manifest that `rivulet manifest` generates, absolute or relative to the page. Or `ipfs://CID`.
-   * A page that only plays HLS or DASH needs none.
-   */
+  /** The manifest's URL, or `ipfs://CID`. Its paths are relative to its URL after redirects. HLS and DASH need none. */
   readonly manifest?: string;
   /** Whether a stream that no manifest lists is looked up: at the manifest service, or beside its playlist. */
   readonly streamDiscovery?: boolean;
-  /** The name under which the viewers of a playlist meet, where their URLs differ. By default its canonical URL. */
+  /**
+   * The name under which viewers of a playlist meet; by default its canonical URL. It does not affect verification. With
+   * `authHeaders` it must be a URL that the token allows.
+   */
   readonly streamId?: ((playlistUrl: string) => string | undefined) | undefined;
-  /** The IPFS gateways for `ipfs:` URLs, in the order in which they are tried. They need not be trusted. */
+  /** The IPFS gateways, tried in order. They need not be trusted. */
   readonly gateways?: readonly string[];
-  /**
-   * The Ed25519 public key (32 bytes as base64url) that the manifest's signature must match. The signaling server's
-   * manifest service shows it. By default the manifest need not be signed.
-   */
+  /** Accept only a manifest signed with this Ed25519 public key, in base64url. */
   readonly manifestKey?: string | undefined;
-  /**
-   * Addresses that `rivulet seed --listen` prints. They bootstrap the overlay, a DHT that finds peers when the signaling
-   * server is down or there is none.
-   */
+  /** Addresses from `rivulet seed --listen`. They bootstrap the overlay, a DHT that finds peers without signaling. */
   readonly superPeers?: readonly string[];
   /** True: any peer in the overlay may `search` the names and URLs of the files that this page has. */
   readonly searchable?: boolean;
-  /** Whether to meet the visitors of other deployments, in the swarms of single files. */
+  /** Meet visitors of other deployments. Turn it off for a secret manifest: docs/security.md#file-swarms. */
   readonly fileSwarms?: boolean;
   /** The token that the signaling server requires; a function is called for each connection. */
   readonly token?: string | (() => string | Promise<string>);
   /**
-   * For video behind a login: the request headers that only admit a viewer, such as `Authorization`, and `Cookie` for
-   * cookies to another site. Such requests are shared, but only with peers whose `token` allows the same title. An empty
-   * array sets that guard alone.
+   * Request headers that only admit a viewer, such as `Authorization`, or `Cookie` to another site. The page then shares
+   * only with peers whose token allows the title, even if the list is empty. Needs `token`, excludes `superPeers`, and sets
+   * `store` to `memory`.
    */
   readonly authHeaders?: readonly string[] | undefined;
-  /** STUN and TURN servers, in addition to the signaling server's. Without any, few peers behind a NAT can connect. */
+  /** STUN and TURN servers besides the signaling server's. They disable NAT detection. The attribute takes STUN URLs. */
   readonly iceServers?: readonly RTCIceServer[];
   /** `relay`: peers are reached through TURN servers only, and do not learn this visitor's IP address. */
   readonly iceTransportPolicy?: "all" | "relay";
+
+  // Storage and threading
   /** Where verified pieces are cached: `indexeddb` outlives the page, `memory` does not. */
   readonly store?: "indexeddb" | "memory";
   /**
-   * The URL of `rivulet-engine.js` on the page's own origin: engine, data channels, hashing and store then run in a worker.
-   * False: they run on the main thread. By default the script tag uses a worker where it can, and the module does not.
+   * The same-origin URL of `rivulet-worker.js` or `rivulet-engine.js`, to run the engine in a Web Worker; `false` for the
+   * main thread. By default only a same-origin script tag without `integrity` or `nonce` uses one. Safari never does, nor do
+   * browsers without data channels in workers.
    */
   readonly engineWorker?: string | false | undefined;
-  /** How many bytes of pieces the persistent store keeps; the least recently used are evicted first. */
+  /** The size of the IndexedDB cache (LRU). */
   readonly quotaBytes?: number;
-  /** How many bytes of pieces are held in memory; at least 48 MiB. */
+  /** The size of the memory cache; at least 48 MiB. */
   readonly memoryBytes?: number;
-  /** The longest load time of a file, as a multiple of its time from the origin alone; at least 1. Higher: more offload. */
+
+  // Deadlines
+  // These trade load time for offload. Files up to 16 KiB never wait, and video follows the player's buffer.
+  /** The target load time, as a multiple of the time from the origin alone, plus 0.3 s. At least 1. */
   readonly maxSlowdown?: number;
-  /** First-byte deadline: how long a file may wait for peers, including those not yet connected, ms. */
+  /** The timeout for a file's first byte from peers. Only with it do files wait for peer discovery. */
   readonly patienceMs?: number | undefined;
-  /** The throughput that peers must sustain after that deadline, bytes per second. It replaces `maxSlowdown`. */
+  /** The throughput that peers must sustain after `patienceMs`, which then defaults to 2500. Replaces `maxSlowdown`. */
   readonly minBytesPerSecond?: number | undefined;
+
+  // URL matching
+  // These declare, unchecked, that a URL has the same bytes as a listed one. Origin requests keep the original URL.
+  // Listed URLs that become identical match only exactly.
   /**
-   * Which extra query parameters a player's segment URL may have. `signed`: those of well-known CDNs' signed URLs.
-   * `ignore`: any. `match`: none. `ignoreQuery` applies in each case.
+   * How a segment's query is matched. `signed` drops the signatures of CloudFront, S3, Google Cloud, Azure, Akamai and
+   * nginx, and `token` with `expires`; `ignore` drops everything. Use `match` if the signature selects the content, as with
+   * forensic watermarking.
    */
   readonly mediaQuery?: "signed" | "ignore" | "match";
   /** URLs of folders that have the same files as the manifest's base folder, for example on a second CDN. */
   readonly mirrors?: readonly string[];
-  /** Query parameters that never change a file's bytes, such as a version or a token. `*` in a name is a wildcard. */
+  /** Query parameters that never change the bytes: `v,utm_*`. If you ignore a version, deploy manifest and files together. */
   readonly ignoreQuery?: readonly string[];
-  /** Regular expressions, as strings, for parts of a URL's path that never change a file's bytes: `/token=[^/]+`. */
+  /** Regular expressions to strip from the percent-encoded path: `/token=[^/]+`. Space-separated in the attribute. */
   readonly ignorePath?: readonly string[];
-  /**
-   * Globs of URL paths: only these resources come through Rivulet, and the browser fetches all others. `*` stays within
-   * a name, `**` crosses folders, and a glob without a slash means a file's name. Empty: all.
-   */
+
+  // File filters
+  // Pieces stored earlier are still uploaded; `rivulet manifest --exclude` prevents that.
+  /** Only these URL paths use peers. `*` and `?` match within a name, `**` across folders, and `*.mp4` in any folder. */
   readonly include?: readonly string[];
-  /** Globs of URL paths that are left to the browser, whatever `include` says. */
+  /** These paths, and the segments of such playlists, never use peers. Overrides `include`. */
   readonly exclude?: readonly string[];
-  /** Resources smaller than this, in bytes, are left to the browser. */
+  /** Smaller files never use peers. */
   readonly minBytes?: number;
-  /** How many bytes a page may prefetch from peers for the pages that follow it. 0: none. */
+
+  // Prefetching
+  /** How much a page, or each path of an SPA, may prefetch from peers. Video segments do not count. */
   readonly prefetchBytes?: number;
+
+  // Upload limits
   /** False: this page never uploads. */
   readonly upload?: boolean;
-  /** The maximum number of peer connections. */
+  /** The maximum number of peer connections. The overlay opens up to 12 more. */
   readonly maxConnections?: number;
-  /** The maximum number of peers that this page uploads to concurrently. */
+  /** How many peers the page uploads to concurrently. */
   readonly uploadSlots?: number;
-  /** The total upload bandwidth limit, bytes per second. `Infinity`: no limit. */
+  /** The total upload rate limit; at least 32768. */
   readonly uploadBytesPerSecond?: number;
-  /** The maximum number of bytes that this page uploads while it is open; after that it only downloads. */
+  /** The total that a page may upload. The count restarts when another tab becomes the leader. */
   readonly maxUploadBytes?: number;
-  /** For a visitor with Global Privacy Control: no peers, only peers through TURN servers, or no restriction. */
+
+  // Privacy and data saving
+  // The strictest applicable policy wins. `no-peers` also avoids signaling, STUN and TURN, but still requests the manifest.
+  /** For visitors with Global Privacy Control. `relay`: through TURN only. */
   readonly globalPrivacyControl?: "no-peers" | "relay" | "ignore";
-  /** While the browser's data-saver mode is on. `no-peers`: no signaling server and no peers, only store and origin. */
+  /** While the browser's data saver is on. */
   readonly saveData?: "no-uploads" | "no-peers" | "ignore";
-  /** While the browser says that the connection is mobile or metered. */
+  /** On cellular and other metered connections. */
   readonly metered?: "no-uploads" | "no-peers" | "ignore";
-  /** While the device runs on battery: no uploads when the page is hidden, none at all, or no restriction. */
+  /** On battery. `no-uploads-hidden` applies while the page is hidden. */
   readonly battery?: "no-uploads-hidden" | "no-uploads" | "ignore";
+
+  // Debugging
   /** The namespaces of the debug log on the console, separated by commas, or `*` for all. */
   readonly debug?: string;
 }
@@ -116,6 +131,7 @@ export interface SearchOptions {
   readonly limit?: number;
 }
 
+/** The default of each option. */
 export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   streamDiscovery: true,
   streamId: undefined,

@@ -34,17 +34,11 @@ import { type RivuletStats, statsOf } from "./statistics.ts";
 import { handOver, isForHandOver, ownRequest } from "./streams/hand-over.ts";
 import { WaitingSegments } from "./streams/waiting-segments.ts";
 
-/**
- * Fetches the files that a manifest lists from peers, verified by hash, and falls back to the origin when peers are absent,
- * slow or send bad data. Other requests, and all requests when Rivulet cannot run, go to the browser's `fetch`.
- */
+/** Fetches listed files from peers, verified by hash, and falls back to the origin. */
 export class Rivulet {
   /** The SDK's version, such as `1.2.3`. */
   static readonly version: string = VERSION;
-  /**
-   * Settles when the engine runs. Rejects with a RivuletError that says what to do; the origin then serves everything.
-   * A manifest that did not load is retried while the page makes requests: see the event `recovered`.
-   */
+  /** Resolves when the engine runs. If it rejects, the origin serves everything, and a failed manifest is retried. */
   readonly ready: Promise<void>;
   readonly #emitter = pageEmitter();
   readonly #environment: Environment;
@@ -63,7 +57,7 @@ export class Rivulet {
     this.#session?.ledger.wouldGuess === false ? this.stats : undefined,
   );
 
-  /** Never throws: for a bad option `ready` rejects, and a `problem` event and one line on the console say why. */
+  /** Never throws: a bad option rejects `ready` and emits `problem`. */
   constructor(options: GivenOptions, environment: Environment = browserEnvironment()) {
     this.#environment = environment;
     this.#options = options;
@@ -92,8 +86,8 @@ export class Rivulet {
   }
 
   /**
-   * A drop-in for the global `fetch`, with streaming, `AbortSignal` and the Range header. A resource that the
-   * manifest lists comes from peers first, and each piece is verified before the page gets a byte of it.
+   * A drop-in for the global `fetch`. Peers can serve a GET for a listed URL that follows redirects and has no `integrity`,
+   * no headers except `Range` and `Accept`, and no cache mode `no-store`, `reload` or `only-if-cached`.
    * @throws what `fetch` throws: the signal's reason on abort, a TypeError when the origin fails too.
    */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
@@ -142,8 +136,7 @@ export class Rivulet {
   }
 
   /**
-   * Uses another manifest as well, with the same connections. Of two that list a URL, the one added last counts. Requests
-   * wait for it as they do for the first, so the promise need not be awaited.
+   * Uses another manifest as well; the last to list a URL wins. Requests wait for it, so you need not.
    * @throws RivuletError why Rivulet is not running or the manifest cannot be used, or `too-many-manifests`.
    */
   async addManifest(url: string): Promise<void> {
@@ -153,7 +146,7 @@ export class Rivulet {
     await this.#session.addManifest(href);
   }
 
-  /** Stops using a manifest. Its responses in flight complete, and the store keeps its pieces. */
+  /** Its pieces stay cached. Responses in flight complete, for the last 16 manifests removed. */
   async removeManifest(url: string): Promise<void> {
     const href = checkManifestUrl(url, this.#environment.pageUrl);
     if (this.state === "starting") await this.ready.catch(Boolean);
@@ -166,9 +159,9 @@ export class Rivulet {
   }
 
   /**
-   * Finds files whose names contain all the words, ignoring case and accents: this manifest's files that connected peers
-   * have, and with `superPeers` the files of up to 128 `searchable` overlay peers. It waits for the manifest no longer
-   * than `fetch` does, and finds nothing while Rivulet is not running.
+   * Finds files by name, ignoring case and accents, on connected peers and up to 128 `searchable` overlay peers.
+   *
+   * It waits for the manifest no longer than `fetch` does, and finds nothing while Rivulet is not running.
    * @throws RivuletError `bad-option`.
    */
   async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
@@ -178,8 +171,7 @@ export class Rivulet {
   }
 
   /**
-   * Fetches listed files before they are requested: from peers only, within `prefetchBytes`, and while the page waits for
-   * nothing else. A URL names a file, a folder, or a page with what it loads; `*` and `**` are wildcards.
+   * Prefetches files, folders, globs, or pages with what they load: from peers only, while idle, latest call first.
    * @throws RivuletError `bad-option`.
    */
   prefetch(urls: PrefetchUrls): void {
@@ -276,10 +268,7 @@ export class Rivulet {
     return listedFiles(this.#manifests.map(({ manifest }) => manifest));
   }
 
-  /**
-   * Imports bytes of a listed resource that the page loaded without `fetch` into the piece cache. They start at `offset`.
-   * Each new, complete piece is verified, stored and offered to peers. Resolves with the number of bytes imported.
-   */
+  /** Verifies, caches and seeds the whole pieces in bytes that the page loaded itself. Resolves with the bytes accepted. */
   async adopt(url: string, bytes: Uint8Array, offset = 0): Promise<number> {
     const loading = this.#whenListed(url);
     if (loading) await loading;
@@ -310,8 +299,7 @@ export class Rivulet {
   }
 
   /**
-   * Measures playback quality where Rivulet does not find the element by itself, such as in a shadow root, or adds what
-   * a player knows about it. An element is counted once, however often it is given.
+   * Measures an element that Rivulet does not find itself, or adds what its player knows. No element counts twice.
    * @throws RivuletError `bad-option`.
    */
   measure(media: HTMLMediaElement, player?: PlayerState): void {

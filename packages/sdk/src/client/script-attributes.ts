@@ -118,17 +118,23 @@ function iceServers(text: string, warn: Warn): RTCIceServer[] {
   return usable.length ? [{ urls: usable }] : [];
 }
 
-/** Attributes that set up the site rather than an instance. */
+/** These set up the site rather than an instance. `data-engine` names the engine script, if it is not beside `rivulet.js`. */
 export interface SiteOptions {
-  /** Path of the Service Worker's script, or `off` to register none. */
+  /** The path of `rivulet-sw.js`, to register the Service Worker. Default `off`. */
   readonly worker?: string;
-  /** Rivulet does nothing until the visitor consents. */
+  /** `required`: nothing starts before `Rivulet.allow()`. Default `given`. */
   readonly consent?: "required";
-  /** `eager`: the engine starts without a peer. `lazy`: not before a player's first frame. */
+  /**
+   * By default the engine starts when there is a peer, after a player's first frame. `eager` starts it with the page: for
+   * early large files, or to give lone visitors the store. `lazy` waits up to 10 s for a first frame even without a player;
+   * other requests end that wait.
+   *
+   * If the scripts come from a slow origin that also serves the segments, the engine waits for a longer buffer too.
+   */
   readonly engineStart?: "eager" | "lazy";
   /** Opens the debug panel. */
   readonly panel?: boolean;
-  /** Where the stats of each visit are sent: a URL, which may be relative to the page. */
+  /** The URL that receives the stats of each visit. */
   readonly beacon?: string;
   /** URLs and globs to prefetch from peers, separated by commas. */
   readonly prefetch?: string;

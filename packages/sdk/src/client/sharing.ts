@@ -15,6 +15,7 @@ export interface Sharing {
   readonly because: readonly SharingPolicy[];
 }
 
+/** See docs/privacy.md#sharing-restrictions. */
 export type SharingPolicy =
   | keyof ConditionPolicy
   | "consent"

@@ -3,10 +3,11 @@ import { FALLBACK_REASONS, type OriginBytesByReason, type VisitGroup } from "../
 import type { Counts } from "./account.ts";
 import { NO_QUALITY, type QualityStats } from "./quality/quality-stats.ts";
 
-/** Bytes handed to the page, by where they came from. */
+/** Bytes handed to the page, by where they came from. Unlisted files do not count, but unlisted segments do. */
 export interface BytesBySource {
-  /** A compressed response counts by its size on the wire. */
+  /** From the origin, as on the wire, without headers. */
   readonly originBytes: number;
+  /** From peers, after decompression. */
   readonly peerBytes: number;
   /** From this browser: stored by an earlier visit, given to `adopt`, or delivered before. */
   readonly storeBytes: number;
@@ -29,6 +30,7 @@ export interface PrefetchStats {
   readonly prefetchUnusedBytes: number;
 }
 
+/** Payload exchanged with one peer. */
 export interface PeerStats {
   readonly peer: string;
   /** Content bytes received from the peer and sent to it, as on the wire, whether they were needed or not. */
@@ -39,15 +41,15 @@ export interface PeerStats {
   readonly uploadBytesPerSecond: number;
 }
 
-/** The prefetch stats, `unlistedBytes` and `originReasons` are missing while a tab of an earlier release runs the engine. */
+/** `rivulet.stats`. Optional fields are missing while a tab of an earlier release runs the engine. */
 export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   /** This page's own peer id; empty while starting, or when everything comes from the origin. */
   readonly peer: string;
   /** The connection to the signaling server; `off` when everything comes from the origin. */
   readonly tracker: "off" | "connecting" | "up" | "down";
-  /** What the site's policy makes of this visit. Missing while the engine does not run, or is of an earlier release. */
+  /** Under the site's policy: `peers`, `treatment`, `control`, `dry-run` or `off`. Missing while the engine does not run. */
   readonly group?: VisitGroup;
-  /** The visitor's kind of NAT. Missing while it is unknown. */
+  /** The visitor's NAT, once known: `cone`, `symmetric` or `blocked`. */
   readonly nat?: NatKind;
   /** `originBytes` after decompression, which compares with `peerBytes` and `storeBytes`. */
   readonly originDecodedBytes: number;
@@ -57,10 +59,11 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   readonly originReasons?: OriginBytesByReason;
   /** `peerBytes` ÷ (`peerBytes` + `storeBytes` + `originDecodedBytes`), 0 to 1. */
   readonly offloadRatio: number;
+  /** Bytes sent to peers, as on the wire. */
   readonly uploadedBytes: number;
   /** Bytes of pieces that were dropped because they failed verification. */
   readonly wastedBytes: number;
-  /** Playback and page quality. Missing while a tab of an earlier release runs the engine. */
+  /** Playback and page quality. */
   readonly quality?: QualityStats;
   readonly peers: readonly PeerStats[];
   /** Resources of which the page got any bytes. */

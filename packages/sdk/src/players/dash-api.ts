@@ -1,6 +1,6 @@
 import type { PlayingMedia } from "./segment-source.ts";
 
-/** The parts of dash.js that are used here, with the names of its own declarations. */
+/** What Rivulet uses of a dash.js `MediaPlayer`. */
 export interface DashPlayer {
   getVersion?(): string;
   extend(parentNameString: string, childInstance: object, override: boolean): void;

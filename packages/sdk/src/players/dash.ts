@@ -13,10 +13,7 @@ export type { DashPlayer, SegmentSource };
 const EXTENSIONS = new WeakMap<DashPlayer, DashExtension>();
 
 /**
- * Lets one player of dash.js 5 load its segments through Rivulet: `const detach = rivuletDash(player, rivulet)`, before
- * `player.initialize()`. dash.js still loads manifests, keys, clocks and everything else itself. A segment that no
- * manifest lists comes from the origin. The returned function detaches the player; dash.js then restarts the
- * requests in flight.
+ * Attaches a player; call it before `initialize()`. The returned function detaches it, which restarts requests in flight.
  * @throws RivuletError `bad-option` when the player is attached already.
  */
 export function rivuletDash(player: DashPlayer, source: SegmentSource): () => void {

@@ -13,17 +13,15 @@ import type { SegmentSource } from "./segment-source.ts";
 
 export type { LazySegmentSource, SegmentSource };
 
-/** The part of hls.js's configuration that makes it load media segments through Rivulet. */
+/** The hls.js settings that Rivulet sets. */
 export interface RivuletHlsConfig {
   readonly fLoader: new (config: HlsConfig) => Loader<FragmentLoaderContext>;
   readonly fpsController: NonNullable<HlsConfig["fpsController"]>;
 }
 
 /**
- * Lets hls.js load its media segments through Rivulet: `new Hls({ ...rivuletHls(rivulet) })`. hls.js still loads
- * playlists and keys itself, and segments whose requests depend on the visitor. A segment that no manifest lists comes
- * from the origin. Given the promise of a Rivulet, the player starts without waiting for it. Given a function that
- * loads one, that is called when the player requests a segment ahead of playback, so that the first frame does not wait.
+ * The config for one player: `new Hls({ ...rivuletHls(rivulet) })`. Playlists, keys and per-visitor requests stay with
+ * hls.js.
  */
 export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
   const source = lazySource(given);
@@ -54,10 +52,7 @@ export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
   return { fLoader: FragmentLoader, fpsController: attachingController(attach) };
 }
 
-/**
- * Every player that is created with this copy of hls.js from now on loads through Rivulet. For pages that do not create
- * their players themselves, or whose code is to stay as it is.
- */
+/** Attaches every hls.js player that is created from now on. */
 export function installRivuletHls(player: typeof Hls, source: LazySegmentSource): void {
   const config = rivuletHls(source);
   const { fLoader, fpsController } = player.DefaultConfig;

@@ -32,7 +32,7 @@ const START_SHARE = 1 / 2;
  */
 const SETTLING_MS = 10 * second;
 
-/** A Rivulet, the promise of one, or a function that loads one when the first frame no longer needs the bandwidth. */
+/** A Rivulet, its promise, or a function that loads one when the player first buffers ahead. Playback never waits for it. */
 export type LazySegmentSource = SegmentSource | Promise<SegmentSource> | (() => Promise<SegmentSource>);
 
 /**

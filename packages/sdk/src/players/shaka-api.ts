@@ -1,6 +1,6 @@
 import type { MediaRange, PlayingMedia } from "./segment-source.ts";
 
-/** The parts of Shaka Player that are used here, with the names of its own declarations. */
+/** What Rivulet uses of `shaka.Player`. */
 export interface ShakaPlayer {
   /** Null after the player was destroyed. */
   getNetworkingEngine(): ShakaNetworkingEngine | null;

@@ -27,10 +27,8 @@ const OWN_PLUGIN =
   "Remove that plugin, or do not call rivuletShaka().";
 
 /**
- * Lets one player load its segments through Rivulet: `const detach = rivuletShaka(player, rivulet)`. Shaka still loads
- * manifests, keys, licenses and everything else itself, and everything for other players. A segment that no manifest
- * lists comes from the origin. The returned function detaches the player; Shaka then restarts the requests in flight.
- * @param shaka the library, when it is not `window.shaka`: `import shaka from "shaka-player"`.
+ * Attaches a player; call it before `load()`. The returned function detaches it, which restarts requests in flight.
+ * @param shaka the library, when it is not `window.shaka`.
  * @throws RivuletError `bad-option` when there is no library, or the player was destroyed or is attached already.
  */
 export function rivuletShaka(

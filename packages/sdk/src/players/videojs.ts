@@ -26,9 +26,7 @@ const ATTACHED = new WeakSet<VideojsPlayer>();
 const NEW_SOURCE = ["xhr-hooks-ready", "sourceset", "texttrackchange", "loadstart"];
 
 /**
- * Lets one Video.js player load its HLS and DASH segments through Rivulet: `rivuletVideojs(player, rivulet)`, for its
- * current source and all later ones. Video.js still loads playlists, keys and subtitles itself. The returned function
- * detaches the player; segments in flight complete.
+ * Attaches a player, at any time. The returned function detaches it; segments in flight complete.
  * @throws RivuletError `bad-option` when `player` is no player, or is attached already.
  */
 export function rivuletVideojs(player: VideojsPlayer, given: LazySegmentSource): () => void {
@@ -69,7 +67,7 @@ export function rivuletVideojs(player: VideojsPlayer, given: LazySegmentSource):
   };
 }
 
-/** Lets all players of a page load through Rivulet: those that exist, and those that are created from now on. */
+/** Attaches all Video.js players, present and future. */
 export function installRivuletVideojs(videojs: VideojsLibrary, given: LazySegmentSource): void {
   const source = lazySource(given);
   const attach = (player: VideojsPlayer) => void (ATTACHED.has(player) || rivuletVideojs(player, source));

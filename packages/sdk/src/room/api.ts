@@ -22,7 +22,7 @@ export interface RoomOptions<State extends object = MemberState> {
   readonly iceTransportPolicy?: "all" | "relay" | undefined;
   /** The initial state of this member. Default `{}`. */
   readonly state?: State | undefined;
-  /** Newcomers are refused once there are this many members, 2 to 256. Default 256. */
+  /** The capacity, 2 to 256; give all members the same. Default 256. */
   readonly maxMembers?: number | undefined;
   /**
    * From `newMemberKey`, to be recognised on a later visit, and to keep one's place in a full room. By default each visit
@@ -108,8 +108,9 @@ export interface Room<State extends object = MemberState> {
    */
   ask<Answer = unknown>(to: MemberId, name: string, value?: unknown, options?: AskOptions): Promise<Answer>;
   /**
-   * Keeps a member in the room while `isAlive` is true for it, though it does not respond: a dialog or a debugger pauses a
-   * page's scripts, but not its media. A call does this by itself. The function it returns ends it.
+   * Keeps an unresponsive member while `isAlive(id)` is true, until the returned function is called. Calls do this.
+   *
+   * A dialog or a debugger pauses a page's scripts, but not its media.
    */
   keepAlive(isAlive: (id: MemberId) => boolean): () => void;
   /** Flushes pending messages for up to two seconds, notifies the others, and closes all connections. */

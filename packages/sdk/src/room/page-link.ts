@@ -9,8 +9,9 @@ const LIKE_A_TOKEN = /^#I[A-P][\w-]{6}/;
 let kept: string | undefined;
 
 /**
- * The invite URL of this page's room: the one in the address bar, or else a new one, which is put there. It stays there
- * when the user follows a link to a heading. Pasting another invite URL into the tab reloads the page.
+ * The invite URL in the address bar, or else a new one, which it puts there. Pasting another reloads the page.
+ *
+ * It survives a link to a heading. A truncated invite gives a new room, and logs `bad-link`.
  * @throws RivuletError `unsupported-browser` outside a page.
  */
 export function pageRoomLink(): string {

@@ -11,6 +11,7 @@ declare class PageRivulet extends SharedRivulet {
 export interface RivuletGlobal {
   /** The release of `rivulet.js`, such as `1.2.3`. */
   readonly version: string;
+  /** The class. A tag without `data-` attributes creates no instance; instances of one manifest share an engine. */
   readonly Rivulet: typeof PageRivulet;
   readonly RivuletError: typeof RivuletError;
   /** The instance that serves the page; undefined when an attribute is invalid. */

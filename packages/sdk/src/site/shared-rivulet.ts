@@ -37,14 +37,13 @@ export interface TabEnvironment extends Pick<SharedRivulet, "stats" | "measure" 
 }
 
 /**
- * The `Rivulet` of a page with a script tag; its members are those of `Rivulet`. The engine is loaded when there is a peer.
- * Until then:
+ * The script tag's `Rivulet`. All tabs share one engine, which the tab with the `role` `leader` runs: `stats` covers them
+ * all, `destroy` leaves the others running, and a manifest stays while any tab wants it. `ready` also waits for consent.
  *
+ * The engine is loaded when there is a peer. Until then:
  * - `ready`, `state`, `lists`, `sizeOf`, `lookUp`, `search`, `addManifest`, `removeManifest` and `fetch` of a file start it;
  * - `on`, `prefetch`, `measure` and `keep` are queued for it;
  * - `fetch` of a segment goes to the origin, and the other members describe a page without peers.
- *
- * All tabs of a site share one engine: the leader tab runs it, and the followers fetch through it.
  */
 export class SharedRivulet {
   static readonly version: string = VERSION;

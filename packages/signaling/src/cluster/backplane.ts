@@ -14,9 +14,8 @@ export interface BackplaneEvents {
 }
 
 /**
- * Carries messages between the processes. Each subscriber receives what one process publishes once and in order, or the
- * connection of one of the two breaks and emits `onDown`. Nothing is stored: what is published without a connection, or
- * to a channel without subscribers, is lost. No event is emitted before the call that caused it has returned.
+ * The pub/sub bus between processes. It delivers each publisher's messages once and in order, or emits `onDown` at one end.
+ * It stores nothing, and never emits synchronously.
  */
 export interface Backplane {
   publish(channel: string, text: string): void;

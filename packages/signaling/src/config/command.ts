@@ -58,9 +58,10 @@ const INDENT = FLAG_WIDTH + 3;
 const MIN_HELP_WIDTH = 30;
 const MAX_NOTES_WIDTH = 112;
 
-const NOTES =
+export const NOTES =
   "Separate list values with commas or spaces, or repeat the flag. Every option also has an environment " +
   "variable, such as RIVULET_SIGNAL_MAX_ROOMS=500. Flags override variables, which override the config file. " +
+  "Pass secrets as files, since local users can read command lines. " +
   "-p is short for --port, -c for --config, -h for --help, -V for --version.";
 
 /** What `--help` prints for a terminal of this many columns. Without a terminal every flag has one line, for `grep`. */
@@ -84,8 +85,8 @@ export function helpText(columns = Number.POSITIVE_INFINITY): string {
 
 type FlagHelp = readonly [flag: string, help: string];
 
-const OTHER_FLAGS: readonly FlagHelp[] = [
-  ["--config FILE", "JSON config file with camelCase option names (see --print-config)"],
+export const OTHER_FLAGS: readonly FlagHelp[] = [
+  ["--config FILE", "JSON with camelCase option names, comments allowed; also RIVULET_SIGNAL_CONFIG"],
   ["--print-config", "print the effective options as JSON, without secrets, and exit"],
   ["--version", "print the version"],
   ["--help", "print this help"],

@@ -72,7 +72,7 @@ const OPTION_TABLE = {
     read: nonEmpty,
     takes: "an address to listen on",
     placeholder: "ADDRESS",
-    help: "address to listen on",
+    help: "address to listen on; :: for all interfaces",
   },
   /**
    * Path prefix that the proxy does not strip, such as `/rivulet`. Requests without the prefix work too.
@@ -244,7 +244,7 @@ const OPTION_TABLE = {
   closeTimeoutMs: { ...duration, default: 2 * second, help: "timeout for the closing handshake" },
 
   /** Concurrent swarms. "Room" means swarm in the names of options, metrics and error codes. */
-  maxRooms: { heading: "Swarms", ...count, default: 10_000, help: "concurrent swarms" },
+  maxRooms: { heading: "Swarms", ...count, default: 10_000, help: "concurrent swarms; file swarms get half" },
   /** Concurrent swarms created by one address. */
   maxRoomsPerAddress: { ...count, default: 1000, help: "concurrent swarms created by one address" },
   /** Members of one swarm. */
@@ -655,7 +655,7 @@ const OPTION_TABLE = {
   },
 } satisfies Readonly<Record<string, Row>>;
 
-/** All options of a server, checked and complete. */
+/** Checked and complete; see docs/reference/server.md. */
 export interface SignalingOptions extends OptionValues<typeof OPTION_TABLE> {}
 
 /** The options that bound the manifest service. Its allowlist is in the options `origins` and `originMap`. */

@@ -11,7 +11,7 @@ const UNGUESSABLE_LENGTH = 32;
 
 const TOO_MANY_GUESSES = {
   status: 429,
-  body: { code: "too-many-wrong-tokens" },
+  body: { code: "too-many-wrong-tokens" }, // This address has sent too many wrong tokens. Wait 10 s, then send the right one.
   headers: { "retry-after": String(SECONDS_PER_GUESS) },
 } as const;
 
@@ -54,7 +54,7 @@ export function mayReadMetrics(authorization: string | undefined, token: string)
 /** The response to other requests (RFC 6750 §3). */
 export const METRICS_FORBIDDEN = {
   status: 401,
-  body: { code: "unauthorized" },
+  body: { code: "unauthorized" }, // `/metrics` or `/status.json` requires a token. Send `metricsToken` as a bearer token.
   headers: { "www-authenticate": 'Bearer realm="rivulet-signal"' },
 } as const;
 

@@ -115,14 +115,14 @@ export function protocolAt(path: string, { webTorrent }: SignalingOptions): Prot
 /** Refuses other methods. Node leaves the body out of the response to HEAD. */
 export function unlessGet({ method }: HttpRequest): HttpResponse | undefined {
   if (method === "GET" || method === "HEAD") return undefined;
-  return { status: 405, body: { code: "method-not-allowed" }, headers: { allow: "GET, HEAD" } };
+  return { status: 405, body: { code: "method-not-allowed" }, headers: { allow: "GET, HEAD" } }; // The method is not supported. Use GET or HEAD.
 }
 
-const NOT_FOUND: HttpResponse = { status: 404, body: { code: "not-found" } };
+const NOT_FOUND: HttpResponse = { status: 404, body: { code: "not-found" } }; // The path is unknown, or its feature is off. Check the URL and `basePath`.
 /** For plain requests to a path on which only WebSockets are served. */
 const UPGRADE_REQUIRED: HttpResponse = {
   status: 426,
-  body: { code: "upgrade-required" },
+  body: { code: "upgrade-required" }, // A plain HTTP request reached a WebSocket path. Have the proxy forward the `Upgrade` header.
   headers: { upgrade: "websocket" },
 };
 

@@ -21,7 +21,7 @@ export interface AudienceStatus {
 export interface Selection {
   readonly period: "hour" | "day";
   readonly site?: string;
-  /** Only with `site`. */
+  /** Only with `site`. In both, `""` selects all that have no row of their own. */
   readonly title?: string;
 }
 

@@ -18,7 +18,7 @@ const MAX_TIMEOUT_SECONDS = 600;
 
 const CHECK_OPTIONS = {
   "playlist URL": "also test this HLS playlist or MPD, and where its hashes come from",
-  "skip ID...": "leave out a check, such as stun where UDP is blocked; repeatable",
+  "skip ID...": "leave out a check and its dependents, such as stun where UDP is blocked; repeatable",
   "timeout SECONDS": `for each request; ${DEFAULT_TIMEOUT_SECONDS} by default`,
   json: "print one JSON object per line",
 };

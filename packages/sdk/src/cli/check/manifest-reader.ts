@@ -54,7 +54,7 @@ export async function fetchHashes({ visitor, options, token, hasTagOptions }: Se
         `The manifest service refused (${code}). ${message}`.trim(),
         code.startsWith("token-")
           ? "Pass a valid --token. Pages send theirs only with authHeaders."
-          : "See that code in docs/errors.md.",
+          : "See that code in docs/reference/errors.md.",
         code.startsWith("token-") ? `token ${url.host}` : undefined,
       );
   }

@@ -1,14 +1,16 @@
 import type { QualityChange } from "../../protocol/signaling/report.ts";
 
-/** Playback and page quality, as docs/monitoring.md defines it. A mean is missing while it has no sample. */
+/** See docs/monitoring.md#definitions. A mean is missing while it has no sample. */
 export interface QualityStats {
   /** Time during which video played. */
   readonly playedMs: number;
   /** Time spent rebuffering. Startup, seeks, pauses and hidden pages do not count. */
   readonly stalledMs: number;
+  /** Rebuffering events. */
   readonly stalls: number;
   /** The mean time from the intent to play to the first frame, over `starts`. */
   readonly startMs?: number;
+  /** Videos started; each source of an element counts once. */
   readonly starts: number;
   /** The part of `starts` that ended before the first frame. They count with the time waited. */
   readonly abandonedStarts: number;

@@ -35,40 +35,40 @@ export interface ErrorSubject {
 /** Why a signaling server refuses something, as stable strings. */
 export const SIGNAL_ERROR_CODES = [
   // the message itself
-  "malformed",
-  "too-large",
-  "unknown-type",
+  "malformed", // Invalid JSON, an invalid field, or a binary frame. Follow the protocol.
+  "too-large", // A message or its `signal` exceeds the limit. Send less, or check `maxMessageBytes`.
+  "unknown-type", // The message's `type` is unknown. Upgrade the server.
   // the sender's identity
-  "version",
-  "bad-secret",
-  "not-greeted",
-  "already-greeted",
-  "replaced",
+  "version", // The client speaks another protocol version. Upgrade the older side.
+  "bad-secret", // The peer id does not match the secret. Derive the id from the secret.
+  "not-greeted", // `hello` was not the first message, or came too late. Send it right after connecting.
+  "already-greeted", // A second `hello` has another peer id. Open a connection per id.
+  "replaced", // The same peer id connected again. Use one secret per connection.
   // its token
-  "token-missing",
-  "token-invalid",
-  "token-expired",
-  "token-unverifiable",
+  "token-missing", // The server requires a token. Set the client's `token`.
+  "token-invalid", // The token's signature, audience or claims are wrong. Correct the issuer.
+  "token-expired", // The token's `exp` has passed. Pass a function as `token`, to refresh it.
+  "token-unverifiable", // The JWKS is unavailable. Check `tokenJwks`; clients retry.
   // its request
-  "content-not-allowed",
-  "unknown-peer",
-  "not-a-member",
-  "room-full",
-  "too-many-rooms",
-  "unknown-code",
-  "code-taken",
+  "content-not-allowed", // The token does not allow this content or title. Add its id to `contents`, or a prefix of its URL to `streams`.
+  "unknown-peer", // The recipient of `introduce` is not in the swarm. Dial another peer.
+  "not-a-member", // Its sender is not in the swarm. Send `announce` first.
+  "room-full", // The swarm is full. Raise `maxMembersPerRoom`.
+  "too-many-rooms", // Too many swarms. Raise `maxRoomsPerPeer`, `maxRoomsPerAddress` or `maxRooms`.
+  "unknown-code", // No open short code has this number. Check the number, or get a new code.
+  "code-taken", // A reconnecting sender's number went to another code. Open a new code.
   // limits
-  "rate-limited",
-  "too-many-connections",
-  "too-many-connections-from-address",
-  "too-many-connections-with-token",
-  "connecting-too-fast",
-  "too-many-codes",
-  "too-many-guesses",
-  "origin-not-allowed",
+  "rate-limited", // Too many messages. Slow down, or raise `messageRate` or `addressMessageRate`.
+  "too-many-connections", // The server is full. Raise `maxConnections`, or add a process.
+  "too-many-connections-from-address", // An address is at its limit. Set `trustProxy` behind a proxy; raise `maxConnectionsPerAddress`.
+  "too-many-connections-with-token", // A holder is at its limit. Give each user a `sub`; raise `maxConnectionsPerToken`.
+  "connecting-too-fast", // Too many reconnects. Back off, or raise `addressConnectRate`.
+  "too-many-codes", // Codes are opened too often. Wait, or raise `codesPerMinute`.
+  "too-many-guesses", // Codes are tried too often. Wait, or raise `codeGuessesPerMinute`.
+  "origin-not-allowed", // The page's origin is not allowed. Add it to `allowOrigins`.
   // the server's own state
-  "draining",
-  "internal",
+  "draining", // The server is shutting down. Reconnect; the SDK does.
+  "internal", // A bug in the server. Report it with the server's log.
 ] as const;
 
 export type SignalErrorCode = (typeof SIGNAL_ERROR_CODES)[number];

@@ -31,16 +31,16 @@ export const REPORT_COUNTS = [
   "dialsOpened",
 ] as const;
 
-/** Why bytes came from the origin; see docs/monitoring.md. */
+/** Why bytes came from the origin; see docs/reference/stats.md#fallback-reasons. */
 export const FALLBACK_REASONS = [
-  "alone",
+  "alone", // The server names no visitor that does not upload, such as a phone.
   "no-signaling",
-  "no-route",
+  "no-route", // No dial opened within 3 s.
   "not-on-peers",
   "too-early",
   "too-slow",
-  "too-small",
-  "not-listed",
+  "too-small", // At most 16 KiB.
+  "not-listed", // Also if a player bypassed Rivulet, or the file had changed.
   "visitor-policy",
   "site-policy",
   "control-group",

@@ -15,12 +15,9 @@ export interface ShareOptions {
   readonly password?: string;
   /** The URL of `rivulet-share-worker.js`; by default it is beside this module. */
   readonly workerUrl?: string | URL;
-  /** Limit for all uploads together, bytes per second. */
+  /** The total upload rate limit; at least 32768. */
   readonly uploadBytesPerSecond?: number;
-  /**
-   * Keeps the screen on during a transfer, where the browser can, because phones suspend the page when the screen turns off.
-   * Default true.
-   */
+  /** Holds a wake lock during a transfer, since phones suspend the page without one. Default true. */
   readonly keepScreenOn?: boolean;
 }
 
@@ -70,8 +67,7 @@ export interface ReceivedShare extends OpenShare {
   /** A complete file, backed by the disk and not by memory; undefined while it is incomplete. */
   file(index: number): Promise<File | undefined>;
   /**
-   * Writes all files, with their folders, into a folder that the user picked (`showDirectoryPicker`), each as soon as it is
-   * complete. Existing files are not overwritten: the new one gets ` (2)` in its name. Settles when all are written.
+   * Copies each file into a folder from `showDirectoryPicker()` as it completes. A name that is taken gets `(2)`.
    * @throws RivuletError `file-unwritable`, `storage-full`.
    */
   saveTo(folder: FileSystemDirectoryHandle): Promise<void>;

@@ -38,8 +38,7 @@ export * from "./api.ts";
 export { droppedFiles } from "./selected-files.ts";
 
 /**
- * Sends files and folders while this page is open. Receivers get them from here and from each other. It resolves before the
- * files are hashed, and receivers get each part as soon as it is.
+ * Seeds files and folders while this page is open. Resolves before hashing ends.
  * @throws RivuletError `bad-option`, `file-unreadable`, `share-malformed`, `insecure-context`, `unsupported-browser`.
  */
 export async function share(
@@ -100,8 +99,7 @@ export async function receive(link: string, options: ReceiveOptions): Promise<Re
 }
 
 /**
- * Opens a one-time code for a share's link: a number and two words, which one receiver passes to `redeemCode`. It takes the
- * options of `share`, and uses `signal` and `token`.
+ * Opens a one-time code for one receiver. Of the options it uses `signal` and `token`.
  * @throws RivuletError `bad-link`, `bad-option`, `codes-unavailable`, `code-rate-limited`, `connection-failed`,
  * `signaling-refused`, `insecure-context`, `unsupported-browser`.
  */
@@ -110,8 +108,7 @@ export async function offerCode(link: string, options: SendOptions): Promise<Sha
 }
 
 /**
- * Trades a typed code for the share's link, which uses the code up. The sender chooses the link: pass it to `receive`, and do
- * not navigate to it. It takes the options of `receive`, and uses `signal` and `token`.
+ * Uses up a code and returns its link. The sender chooses that: pass it to `receive`, and never navigate to it.
  * @throws RivuletError `bad-code`, `code-unknown`, `code-wrong`, `code-interrupted`, and those of `offerCode`.
  */
 export async function redeemCode(code: string, options: ReceiveOptions): Promise<string> {

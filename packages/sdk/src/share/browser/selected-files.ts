@@ -71,9 +71,9 @@ export async function selectFiles(selected: Iterable<Shareable | Handle>): Promi
 }
 
 /**
- * Lists the dropped files, including those in folders. Give the result to `share` as it is: it also has the empty folders, and
- * the files that cannot be read. Call this synchronously in the `drop` event, because browsers empty the `DataTransfer` when
- * the event is over.
+ * Lists dropped files and folders; pass the result to `share` unchanged. Call it synchronously in the `drop` event.
+ *
+ * Browsers empty the `DataTransfer` afterwards. The result also has the empty folders and the unreadable files.
  * @throws RivuletError `file-unreadable` when nothing can be read.
  */
 export async function droppedFiles(dropped: DataTransfer): Promise<SelectedFiles> {

@@ -22,7 +22,7 @@ export interface ShareCode {
    * otherwise: `code-wrong`, `code-expired`, `code-interrupted`, `aborted`, or a refusal of the server.
    */
   readonly done: Promise<void>;
-  /** Ends the code; `done` rejects with `aborted`. */
+  /** Ends the code; `done` rejects with `aborted`. Stopping the share does not end it. */
   cancel(): void;
 }
 

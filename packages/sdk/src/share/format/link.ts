@@ -47,7 +47,7 @@ export interface ShareLink {
 const TOKEN_AMONG_WORDS = /(?:^|[^\w/-])([\w-]{44})(?![\w-])/;
 
 /**
- * Finds the share URL in text from an email or a chat, which may have added punctuation, quotes, words or line breaks.
+ * Extracts the share URL from pasted text, despite quotes, punctuation and line breaks.
  * @throws RivuletError `bad-link`.
  */
 export function readShareLink(text: string): ShareLink {

@@ -64,6 +64,7 @@ export interface ShareProgress {
   readonly error: RivuletError | undefined;
 }
 
+/** `hashing` (sender), `looking`, `checking`, `receiving`, `waiting` (receiver), then `seeding`, `failed` or `stopped`. */
 export type ShareState =
   /** A receiver that does not know the files yet: it has reached nobody who does. */
   | "looking"

@@ -6,53 +6,53 @@ export const RETRY_MS = 10 * second;
 /** The codes of failures, which are stable, and the HTTP status of each. */
 const STATUSES = {
   // invalid requests
-  "method-not-allowed": 405,
-  "origin-not-allowed": 403,
-  "url-missing": 400,
-  "url-malformed": 400,
-  "too-many-urls": 400,
-  "several-origins": 400,
-  "playlist-not-alone": 400,
-  "playlist-unsupported": 400,
-  "resource-origin-not-allowed": 403,
-  "resource-excluded": 403,
-  "links-missing": 404,
-  "query-malformed": 400,
-  "segment-unknown": 404,
+  "method-not-allowed": 405, // The method is not supported. Use GET, or POST for `/segments`.
+  "origin-not-allowed": 403, // The page's origin is not allowed. Add it to `allowOrigins`.
+  "url-missing": 400, // The query has no `url`, `playlist` or `segment`. Add it.
+  "url-malformed": 400, // A `url` cannot be listed. Pass an absolute, URL-encoded HTTP(S) URL.
+  "too-many-urls": 400, // The query has too many URLs. Raise `manifestMaxUrls`.
+  "several-origins": 400, // The files are on different origins. Request one manifest per origin.
+  "playlist-not-alone": 400, // A playlist is combined with other URLs. Request it alone.
+  "playlist-unsupported": 400, // The MPD has only remote elements (XLink). Resolve them at the origin.
+  "resource-origin-not-allowed": 403, // The file's origin is not allowed. Add it to `origins`.
+  "resource-excluded": 403, // `manifestExclude` names the playlist or segment. Ignore it.
+  "links-missing": 404, // The requested chain entries have expired. Ignore it: the page reloads the manifest.
+  "query-malformed": 400, // A parameter or the body is invalid. See docs/protocol/segments.md.
+  "segment-unknown": 404, // The server's playlist lacks it. Set `manifestIgnoreQuery` or `manifestIgnorePath`.
   // access control
-  "token-missing": 401,
-  "token-invalid": 401,
-  "token-expired": 401,
-  "token-unverifiable": 503,
-  "content-not-allowed": 403,
+  "token-missing": 401, // `manifestRequireToken` is set, and there is no token. Set the page's `token` and `authHeaders`.
+  "token-invalid": 401, // The token's signature, audience or claims are wrong. Correct the issuer.
+  "token-expired": 401, // The token's `exp` has passed. Pass a function as `token`, to refresh it.
+  "token-unverifiable": 503, // The JWKS is unavailable. Check `tokenJwks`; pages retry.
+  "content-not-allowed": 403, // The token does not allow a requested URL. Add a prefix to `streams`.
   // limits on requests
-  "too-many-fetches-from-address": 429,
-  "too-many-playlists-from-address": 429,
-  "too-many-bytes-from-address": 429,
-  "too-many-bytes": 503,
-  "too-many-fetches": 503,
-  "too-many-playlists": 503,
-  "manifest-preparing": 503,
+  "too-many-fetches-from-address": 429, // Rate limit. Raise `manifestFetchRate` or `manifestSegmentRate`.
+  "too-many-playlists-from-address": 429, // An address is at its limit. Raise `manifestMaxPlaylistsPerAddress`.
+  "too-many-bytes-from-address": 429, // Its budget is spent. Wait, or raise `manifestAddressBytesPerHour`.
+  "too-many-bytes": 503, // The budget is spent. Wait, or raise `manifestBytesPerHour`.
+  "too-many-fetches": 503, // The queue is full. Wait, or raise `manifestMaxQueuedFetches`.
+  "too-many-playlists": 503, // The server follows too many playlists. Raise `manifestMaxPlaylists`.
+  "manifest-preparing": 503, // Hashing takes longer than `manifestPatienceMs`. Retry after `Retry-After`; pages do.
   // fetching from the origin
-  "address-not-allowed": 403,
-  "redirect-not-allowed": 502,
-  "too-many-redirects": 502,
-  "origin-failed": 502,
-  "origin-timeout": 504,
+  "address-not-allowed": 403, // SSRF protection: the origin's IP address is not public. If intended, set `manifestAllowPrivate`.
+  "redirect-not-allowed": 502, // The target is not allowed. Pass the final URL, and allow its origin.
+  "too-many-redirects": 502, // The redirect chain is too long. Pass the final URL.
+  "origin-failed": 502, // The origin returned an error. Check the origin's log.
+  "origin-timeout": 504, // The origin is too slow, or silent. Raise `manifestFetchTimeoutMs` or `manifestSilenceMs`.
   // the origin's content
-  "resource-missing": 404,
-  "resource-too-large": 422,
-  "resource-private": 403,
-  "resource-not-media": 502,
-  "resource-unstable": 502,
-  "origin-map-mismatch": 502,
-  "content-encoded": 502,
-  "range-unsupported": 502,
-  "content-too-large": 422,
-  "too-many-segments": 422,
-  "playlist-malformed": 502,
+  "resource-missing": 404, // The origin lacks it. Correct the URL.
+  "resource-too-large": 422, // A file is too large. Raise `manifestMaxResourceBytes` or `manifestMaxPlaylistBytes`.
+  "resource-private": 403, // A segment has `Cache-Control: private` or `Vary`. If all viewers get the same, set `manifestSharePrivate`.
+  "resource-not-media": 502, // A page came instead of a segment. For a login, set `manifestCredentials`.
+  "resource-unstable": 502, // A segment has other bytes with each request. Have the packager or the CDN cache it.
+  "origin-map-mismatch": 502, // The mapped file is missing, or has another size. Correct `originMap`.
+  "content-encoded": 502, // The origin compresses the file unasked. Have it honour `Accept-Encoding`.
+  "range-unsupported": 502, // The origin ignores `Range`. Enable range requests.
+  "content-too-large": 422, // The files together are too large. Raise `manifestMaxTotalBytes`.
+  "too-many-segments": 422, // The first playlist has too many segments. Raise `manifestMaxSegments`.
+  "playlist-malformed": 502, // The HLS playlist or MPD cannot be parsed. Check the packager's output.
   // errors of the server itself
-  internal: 500,
+  internal: 500, // A bug in the server. Report it with the server's log.
 } as const;
 
 export type FailureCode = keyof typeof STATUSES;

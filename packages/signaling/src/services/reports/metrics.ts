@@ -55,11 +55,11 @@ export function audienceMetrics({ results, groups, titles }: CounterValues): str
   const ofTitles = (name: string, help: string, read: Read) =>
     metric(`rivulet_title_${name}`, help, samplesOf(titles, read));
   return [
-    metric("rivulet_reports_total", "Reports of pages.", by("result", results)),
+    metric("rivulet_reports_total", "Reports of pages, by result.", by("result", results)),
     ofGroups("viewers", "Open pages that have reported.", viewers),
     ofGroups("visits_total", "Visits that began to report.", visits),
-    ofGroups("delivered_bytes_total", "Decoded bytes that pages received.", bySource),
-    ofGroups("origin_bytes_total", "Bytes from the origin, as on the wire.", byReason),
+    ofGroups("delivered_bytes_total", "Decoded bytes, by source: origin, peers or store.", bySource),
+    ofGroups("origin_bytes_total", "Bytes on the wire, by reason.", byReason),
     ofGroups("uploaded_bytes_total", "Bytes uploaded to peers.", count(AT.uploadedBytes)),
     ofGroups("wasted_bytes_total", "Bytes received and not used.", count(AT.wastedBytes)),
     ofGroups("dials_total", "Attempts to connect to a peer.", count(AT.dials)),
@@ -72,7 +72,7 @@ export function audienceMetrics({ results, groups, titles }: CounterValues): str
     ofGroups("start_seconds", "Time to first frame.", histogram("startMs")),
     ofGroups("lcp_seconds", "Largest Contentful Paint.", histogram("lcpMs")),
     ofTitles("viewers", "Open pages that play the title.", viewers),
-    ofTitles("delivered_bytes_total", "Decoded bytes that these pages received.", bySource),
+    ofTitles("delivered_bytes_total", "Decoded bytes, by source.", bySource),
     ofTitles("played_seconds_total", "Time of video played.", seconds(AT.playedMs)),
     ofTitles("stalled_seconds_total", "Time spent rebuffering.", seconds(AT.stalledMs)),
   ];

@@ -62,7 +62,7 @@ export class SiteGroups implements Service {
     const { isValid } = this.file;
     return [
       metric("rivulet_site_groups_file_valid", "0 while the site groups' file cannot be used.", isValid),
-      metric("rivulet_site_group_peers", "Pages and seeders in a named site group.", this.#sizes()),
+      metric("rivulet_site_group_peers", "Pages and seeders, by group.", this.#sizes()),
     ];
   }
 

@@ -8,7 +8,7 @@ import { selectionOf } from "./selection.ts";
 /** Proxies pass the status page on, so it is never open as `/metrics` may be. */
 const NO_TOKEN_SET: HttpResponse = {
   status: 403,
-  body: { code: "no-token-set", message: "The status page is off. Start the server with --metrics-token." },
+  body: { code: "no-token-set", message: "The status page is off. Start the server with --metrics-token." }, // No token is set. Set `metricsToken`.
 };
 const NO_SNIFFING = { "x-content-type-options": "nosniff" };
 
@@ -37,7 +37,7 @@ export class StatusPage implements Service {
     if (options.metricsToken === undefined) return NO_TOKEN_SET;
     const selection = selectionOf(new URLSearchParams(query));
     if (typeof selection === "string")
-      return { status: 400, body: { code: "bad-request", message: selection } };
+      return { status: 400, body: { code: "bad-request", message: selection } }; // An invalid parameter of `/status.json`. Read `message`.
     const body = { ...(await services.api().status(selection)), ...services.merged((one) => one.status?.()) };
     return { status: 200, body, headers: NO_SNIFFING };
   }

@@ -70,7 +70,7 @@ export class StunServer implements Service {
     if (!listener) return [];
     return [
       metric("rivulet_stun_addresses", "Addresses on which STUN is served.", listener.addresses.length),
-      metric("rivulet_stun_requests_total", "Datagrams to the STUN port.", by("result", this.#results)),
+      metric("rivulet_stun_requests_total", "STUN datagrams, by result.", by("result", this.#results)),
     ];
   }
 

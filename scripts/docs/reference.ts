@@ -1,0 +1,28 @@
+import { apiPages } from "./api.ts";
+import { errorsPage } from "./errors.ts";
+import { commandPage, serverPage } from "./flags.ts";
+import { page } from "./markdown.ts";
+import { metricsPage } from "./metrics.ts";
+import { optionsPage } from "./options.ts";
+
+export const FOLDER = "docs/reference";
+
+/** The text of each page of the reference, by its path from the root. */
+export async function referencePages(): Promise<Map<string, string>> {
+  const pages = {
+    options: optionsPage(),
+    cli: await commandPage(),
+    server: serverPage(),
+    errors: errorsPage(),
+    metrics: metricsPage(),
+    ...apiPages(),
+  };
+  const README = [
+    "# Reference",
+    "Sizes are in bytes and durations in milliseconds. Signatures are shortened; each type links to its commented source.",
+    ...Object.entries(pages).map(([name, [title = ""]]) => `- [${title.slice(2)}](${name}.md)`),
+  ];
+  return new Map(
+    Object.entries({ README, ...pages }).map(([name, blocks]) => [`${FOLDER}/${name}.md`, page(blocks)]),
+  );
+}
