@@ -37,7 +37,7 @@ export function serverPage(): string[] {
   return [
     "# Flags of `rivulet-signal`",
     withCode(NOTES),
-    "`startSignalingServer` and the config file take camelCase names. Defaults are in parentheses.",
+    "`startSignalingServer` and the config file take camelCase names. Paths are relative to the working directory. An unknown name or an invalid value exits with code 2. Defaults are in parentheses.",
     ...OTHER_FLAGS.map(([flag, help]) => item(code(flag), withCode(sentence(help)))),
     ...OPTION_NAMES.flatMap((name) => {
       const { heading } = rowOf(name);

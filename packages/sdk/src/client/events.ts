@@ -8,7 +8,7 @@ import type { RivuletStats } from "./statistics.ts";
 export interface RivuletEvents {
   /** The stats changed, at most twice a second. Time played or stalled is no change by itself. */
   stats: RivuletStats;
-  /** A piece was verified, wherever it came from. */
+  /** A piece was verified. Has `path`, `bytes` and `source`, whose `from` is `origin`, `peer` or `store`. */
   piece: {
     readonly path: string;
     readonly bytes: number;

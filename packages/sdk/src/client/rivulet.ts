@@ -146,7 +146,7 @@ export class Rivulet {
     await this.#session.addManifest(href);
   }
 
-  /** Its pieces stay cached. Responses in flight complete, for the last 16 manifests removed. */
+  /** Stops using a manifest. Its pieces stay cached. Responses in flight complete, for the last 16 manifests removed. */
   async removeManifest(url: string): Promise<void> {
     const href = checkManifestUrl(url, this.#environment.pageUrl);
     if (this.state === "starting") await this.ready.catch(Boolean);

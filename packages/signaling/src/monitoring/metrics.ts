@@ -86,7 +86,11 @@ function coreMetrics({ counts, cluster, ...stats }: ServerStats): string[] {
       "Rejected WebSocket upgrades, by code.",
       by("code", counts.upgradesRefused),
     ),
-    metric("rivulet_connections_cut_total", "Terminations, by reason.", by("reason", counts.cuts)),
+    metric(
+      "rivulet_connections_cut_total",
+      "Terminated connections, by reason: silent or slow-reader.",
+      by("reason", counts.cuts),
+    ),
     metric("rivulet_connections_closed_total", "Closed connections, by reason.", by("reason", counts.ends)),
     metric("rivulet_ice_credentials_total", "TURN credentials issued.", counts.iceCredentials),
     metric(
@@ -96,7 +100,7 @@ function coreMetrics({ counts, cluster, ...stats }: ServerStats): string[] {
     ),
     metric("rivulet_cluster_processes", "Processes known to be alive.", cluster && cluster.processes + 1),
     metric("rivulet_cluster_up", "1 while the backplane is connected.", cluster?.isUp),
-    metric("rivulet_cluster_messages_in_total", "Messages from others.", cluster?.received),
-    metric("rivulet_cluster_messages_out_total", "Messages to others.", cluster?.published),
+    metric("rivulet_cluster_messages_in_total", "Messages from other processes.", cluster?.received),
+    metric("rivulet_cluster_messages_out_total", "Messages to other processes.", cluster?.published),
   ];
 }

@@ -26,9 +26,9 @@ const STATUSES = {
   "token-unverifiable": 503, // The JWKS is unavailable. Check `tokenJwks`; pages retry.
   "content-not-allowed": 403, // The token does not allow a requested URL. Add a prefix to `streams`.
   // limits on requests
-  "too-many-fetches-from-address": 429, // Rate limit. Raise `manifestFetchRate` or `manifestSegmentRate`.
+  "too-many-fetches-from-address": 429, // An address fetches too often. Raise `manifestFetchRate` or `manifestSegmentRate`.
   "too-many-playlists-from-address": 429, // An address is at its limit. Raise `manifestMaxPlaylistsPerAddress`.
-  "too-many-bytes-from-address": 429, // Its budget is spent. Wait, or raise `manifestAddressBytesPerHour`.
+  "too-many-bytes-from-address": 429, // An address has spent its budget. Wait, or raise `manifestAddressBytesPerHour`.
   "too-many-bytes": 503, // The budget is spent. Wait, or raise `manifestBytesPerHour`.
   "too-many-fetches": 503, // The queue is full. Wait, or raise `manifestMaxQueuedFetches`.
   "too-many-playlists": 503, // The server follows too many playlists. Raise `manifestMaxPlaylists`.

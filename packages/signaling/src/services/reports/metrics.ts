@@ -55,7 +55,11 @@ export function audienceMetrics({ results, groups, titles }: CounterValues): str
   const ofTitles = (name: string, help: string, read: Read) =>
     metric(`rivulet_title_${name}`, help, samplesOf(titles, read));
   return [
-    metric("rivulet_reports_total", "Reports of pages, by result.", by("result", results)),
+    metric(
+      "rivulet_reports_total",
+      "Reports of pages, by result; all but accepted ones are dropped.",
+      by("result", results),
+    ),
     ofGroups("viewers", "Open pages that have reported.", viewers),
     ofGroups("visits_total", "Visits that began to report.", visits),
     ofGroups("delivered_bytes_total", "Decoded bytes, by source: origin, peers or store.", bySource),
