@@ -21,7 +21,7 @@ test("a <video> gets the first of a file's large pieces from the origin, and pla
   site.files
     .set("/video.mp4", bytes)
     .set("/rivulet.json", text(formatManifest({ base: undefined, resources })));
-  const page = stage.page({ manifest: "/rivulet.json" });
+  const page = stage.page({ manifest: "/rivulet.json", attributes: 'data-engine-start="eager"' });
   const first = await (await stage.open(page)).ready();
   await first.page.evaluate("Rivulet.current.fetch('/video.mp4').then((response) => response.text())");
   const second = await (await stage.open(page)).ready();

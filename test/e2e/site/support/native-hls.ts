@@ -61,10 +61,10 @@ export async function openNativeStage() {
       return { folder, url: (name: string) => `${host.url}${folder}/${name}` };
     },
     /** The path of a new page with the script tag and a `<video>`. */
-    page({ manifest = "", element = "", head = "" }): string {
+    page({ manifest = "", attributes = "", element = "", head = "" }): string {
       const path = `/page-${++count}.html`;
       const named = manifest && `data-manifest="${manifest}"`;
-      const tag = `<script src="/sdk/rivulet.js" data-signal="${server.url}" data-worker="/rivulet-sw.js" ${named}></script>`;
+      const tag = `<script src="/sdk/rivulet.js" data-signal="${server.url}" data-worker="/rivulet-sw.js" ${named} ${attributes}></script>`;
       site.files.set(
         path,
         text(`<!doctype html>${head}<title>video</title>${tag}<video muted ${element}></video>`),
