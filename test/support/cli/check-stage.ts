@@ -16,7 +16,9 @@ export function noise(seed: string, sizeBytes: number): Buffer {
 
 const SOURCES = {
   "index.html":
-    '<!doctype html><html><head><title>x</title></head><body><img src="/photo.jpg"><a href="/big.bin" download>x</a>',
+    '<!doctype html><html><head><title>x</title></head><body><img src="/photo.jpg"><a href="/big.bin" download>x</a><a href="/gallery">x</a>',
+  "gallery.html": '<!doctype html><title>x</title><img src="/photo.jpg"><img src="/alps.jpg">',
+  "alps.jpg": noise("alps", 300 * 1024),
   "photo.jpg": noise("photo", 70_000),
   "big.bin": noise("big", 700_000),
   "data/words.json": JSON.stringify(Array.from({ length: 30_000 }, (_, at) => at)),
@@ -32,14 +34,7 @@ function prepare(t: TestContext, args: readonly string[], more: SiteOptions["fil
     const folder = plant(t, { ...SOURCES, ...more });
     const call = ["prepare", folder, "--signal", SIGNAL, "--no-cache", ...args];
     assert.equal((await runCli(call)).status, 0);
-    const files = new Map(filesIn(folder).map((name) => [`/${name}`, readFileSync(join(folder, name))]));
-    // The tests edit the page, so it is not listed.
-    const split = args.includes("--split") ? ["--split"] : [];
-    const omitted = ["*.html", "rivulet*.js"].flatMap((glob) => ["--exclude", glob]);
-    const out = ["--out", join(folder, "rivulet.json"), "--no-cache"];
-    assert.equal((await runCli(["manifest", folder, ...out, ...omitted, ...split])).status, 0);
-    for (const name of filesIn(folder)) files.set(`/${name}`, readFileSync(join(folder, name)));
-    return files;
+    return new Map(filesIn(folder).map((name) => [`/${name}`, readFileSync(join(folder, name))]));
   };
   const key = JSON.stringify([args, Object.keys(more ?? {})]);
   if (!prepared.has(key)) prepared.set(key, run());

@@ -98,7 +98,7 @@ const COMMON: readonly Mistake[] = [
   ["no tag", "failed tag", /rivulet prepare.*--signal/, (site) => site.put("/index.html", "<!doctype html><p>")],
   ["no engine script", "failed scripts", /rivulet-engine\.js returned HTTP 404/, remove("/rivulet-engine.js")],
   ["no manifest", "failed manifest", /HTTP 404/, remove("/rivulet.json")],
-  ["a file of the same size with other bytes", "failed staleness", /Changed.*photo\.jpg/, (site) => site.put("/photo.jpg", noise("other", 70_000))],
+  ["a file of the same size with other bytes", "failed staleness", /Other bytes.*photo\.jpg/, (site) => site.put("/photo.jpg", noise("other", 70_000))],
   ["no range support", "failed ranges", /HTTP 200.*big\.bin/, nothing, { origin: { ranges: false } }],
   ["a CDN without CORS", "failed cors", /Access-Control-Allow-Origin: http:\/\/127/, (site) => useCdn(site, false)],
   ["a CSP without the signaling server", "failed csp", /WebSocket.*Add ws:\/\/127\S+ to default-src/, csp("default-src 'self'")],
@@ -136,7 +136,12 @@ const OTHERS: readonly Mistake[] = [
   ["a Service Worker in a subfolder", "failed service-worker", /Service-Worker-Allowed: \//, (site) => { site.put("/js/rivulet-sw.js", site.text("/rivulet-sw.js")); site.attribute("data-worker", "/js/rivulet-sw.js"); }],
   ["a redirected Service Worker", "failed service-worker", /redirects/, (site) => { redirect("/sw.js", "/rivulet-sw.js")(site); site.attribute("data-worker", "/sw.js"); }],
   ["an own Service Worker without Rivulet", "failed service-worker", /importScripts/, (site) => { site.put("/sw.js", '// importScripts("/rivulet-sw.js")'); site.attribute("data-worker", "/sw.js"); }],
-  ["a second Service Worker", "warning service-worker", /also registers \/sw\.js/, (site) => site.edit("/index.html", "<body>", '<script>navigator.serviceWorker.register("/sw.js")</script>')],
+  ["a second Service Worker", "warning service-worker", /name the Service Worker \/sw\.js/, (site) => { site.put("/sw.js", ""); site.edit("/index.html", "<body>", '<script>navigator.serviceWorker.register("/sw.js")</script>'); }],
+  ["a Service Worker in a loader's configuration", "warning service-worker", /\/index\.service\.worker\.js/, (site) => { site.put("/index.service.worker.js", ""); site.put("/load.js", "navigator.serviceWorker.register(config.serviceWorker)"); site.edit("/index.html", "<body>", '<script>config = { "serviceWorker": "index.service.worker.js" }</script><script src="load.js"></script>'); }],
+  ["a script that registers itself", "warning service-worker", /coi-serviceworker/, (site) => { site.put("/coi-serviceworker.js", "navigator.serviceWorker.register(document.currentScript.src)"); site.edit("/index.html", "<body>", '<script src="coi-serviceworker.js"></script>'); }],
+  ["a page in UTF-16", "failed scripts", /charset="utf-8"/, (site) => { site.put("/index.html", Buffer.from(`\ufeff${site.text("/index.html")}`, "utf16le")); site.headers("/rivulet.js", { "Content-Type": "text/javascript" }); }],
+  ["a file that was uploaded after the manifest", "warning caching", /photo\.jpg.*manifest last/, headers("/photo.jpg", { "Last-Modified": "Fri, 01 Jan 2100 00:00:00 GMT" })],
+  ["data without a date", "warning caching", /words\.json.*Send Last-Modified/, headers("/rivulet.json", { "Last-Modified": "" })],
   ["a Service Worker of another release", "failed service-worker", /is of 9\.9\.9/, (site) => site.edit("/rivulet-sw.js", `"${VERSION}"`, '"9.9.9"')],
   ["a truncated manifest", "failed manifest", /not JSON/, (site) => site.put("/rivulet.json", site.text("/rivulet.json").slice(0, 99))],
   ["a key for an unsigned manifest", "failed manifest", /no rivulet-signature/, attribute("data-manifest-key", "A".repeat(43))],
@@ -144,9 +149,9 @@ const OTHERS: readonly Mistake[] = [
   ["a marked image that is not listed", "warning manifest", /not listed.*new\.jpg/, (site) => site.edit("/index.html", "<body>", '<img data-rivulet="/new.jpg">')],
   ["a manifest for another host", "warning manifest", /data-mirrors/, async (site) => site.edit("/rivulet.json", '"resources"', `"base": "${(await site.cdn()).url}/", "resources"`)],
   ["a manifest service without the site", "failed manifest", /--origins/, async (site) => { await site.startServer({ origins: ["http://localhost:1"] }); site.attribute("data-manifest", `${site.server.url.replace("ws:", "http:")}/manifest?url=${site.origin.url}/big.bin`); }],
-  ["a file with another end", "failed staleness", /Changed.*big\.bin/, (site) => site.put("/big.bin", Buffer.concat([noise("big", 699_999), Buffer.from("!")]))],
-  ["a compressed file that grew", "failed staleness", /Changed.*words\.json/, (site) => site.edit("/data/words.json", /$/, " "), { origin: { compress: true } }],
-  ["a stale file in a part", "failed staleness", /Changed.*photo\.jpg/, (site) => site.put("/photo.jpg", "x"), { prepare: ["--split"] }],
+  ["a file with another end", "failed staleness", /Other bytes.*big\.bin/, (site) => site.put("/big.bin", Buffer.concat([noise("big", 699_999), Buffer.from("!")]))],
+  ["a compressed file that grew", "failed staleness", /Other bytes.*words\.json/, (site) => site.edit("/data/words.json", /$/, " "), { origin: { compress: true } }],
+  ["a stale file in a part", "failed staleness", /Other bytes.*photo\.jpg/, (site) => site.put("/photo.jpg", "x"), { prepare: ["--split"] }],
   ["a deleted file", "failed staleness", /HTTP 404: \/photo\.jpg/, remove("/photo.jpg")],
   ["a manifest in another folder", "failed staleness", /--base/, (site) => { site.put("/a/rivulet.json", site.text("/rivulet.json")); site.attribute("data-manifest", "/a/rivulet.json"); }],
   ["a manifest that is cached for a year", "warning caching", /365 days.*no-cache/, headers("/rivulet.json", { "Cache-Control": "max-age=31536000" })],
@@ -160,8 +165,8 @@ const OTHERS: readonly Mistake[] = [
   ["a nonce without worker-src", "failed csp", /Add worker-src 'self'\.$/, (site) => { site.attribute("nonce", "abc"); site.csp("script-src 'nonce-abc'"); }],
   ["a report-only policy", "warning csp", /report-only/, headers("/", { "Content-Security-Policy-Report-Only": "default-src 'none'" })],
   ["Trusted Types without rivulet", "failed csp", /rivulet to trusted-types/, csp("require-trusted-types-for 'script'; trusted-types app")],
-  ["marked images without blob:", "warning csp", /blob: to img-src/, csp("img-src *"), { prepare: ["--mark"] }],
-  ["a blocked inline script", "warning csp", /'sha256-.* to script-src/, csp("script-src 'self'"), { prepare: ["--mark"] }],
+  ["marked images without blob:", "warning csp", /blob: to img-src/, (site) => { site.csp("img-src *"); site.edit("/index.html", "<img src", "<img data-rivulet"); }],
+  ["a manifest that the Service Worker may not read", "warning csp", /rivulet-sw\.js blocks the manifest/, async (site) => { await useCdn(site, true); site.headers("/rivulet-sw.js", { "Content-Security-Policy": "default-src 'self'" }); }],
   ["downloads without frames", "warning csp", /'self' to frame-src/, csp("frame-src 'none'")],
   ["a CSP on the Service Worker", "failed csp", /CSP of \/rivulet-sw\.js/, headers("/rivulet-sw.js", { "Content-Security-Policy": "default-src 'none'" })],
   ["a signaling server that is down", "failed websocket", /connection was refused/, async (site) => site.attribute("data-signal", `ws://127.0.0.1:${await freePort()}`)],
@@ -181,7 +186,9 @@ for (const [mistake, problem, says, make, options] of casesOf([...COMMON, ...OTH
   test(`${mistake} gives one line: ${problem}`, async (t) => {
     const site = await CheckedSite.start(t, options);
     await make(site);
-    const { status, problems, results, output } = await site.check("--skip", "transfer");
+    // What a warning costs is the subject of check.savings.test.ts.
+    const skip = problem.startsWith("failed") ? "transfer" : "transfer,savings";
+    const { status, problems, results, output } = await site.check("--skip", skip);
     assert.deepEqual(problems, [problem], output);
     const id = problem.split(" ")[1] as CheckId;
     assert.match(`${results.get(id)?.message} ${results.get(id)?.fix ?? ""}`, says);

@@ -66,5 +66,5 @@ test("the built command follows a redirect to HTTPS, and needs trusted certifica
   const env = { NODE_EXTRA_CA_CERTS: certPath };
   const { status, stdout } = await startCli(t, ["check", `${site.origin.url}/old`], env).ended;
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /^ok +page +\S+ redirects to https:.*\nok +https .*\n\n0 failed, 0 warnings, 17 ok/s);
+  assert.match(stdout, /^ok +page +\S+ redirects to https:.*\nok +https .*\n\n0 failed, 0 warnings, 18 ok/s);
 });

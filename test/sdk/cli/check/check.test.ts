@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -32,21 +33,30 @@ test("a prepared site passes, also under a policy that gives a small audience no
   assert.deepEqual([...checked.results.keys()], all);
   assertFine(checked, ...all.filter((id) => !["cors", "turn", "relay"].includes(id)));
   assert.match(checked.results.get("policy")?.message ?? "", /from 50 viewers/);
-  assert.match(checked.output, /\n\{"type":"summary","ok":17,"warning":0,"failed":0,"skipped":3\}\n$/);
+  assert.match(checked.output, /\n\{"type":"summary","ok":18,"warning":0,"failed":0,"skipped":3\}\n$/);
   assert.deepEqual((await site.server.status()).sites, []);
 });
 
 fullTest("the untouched output of `rivulet prepare` passes, whatever its options", async (t) => {
   for (const args of [[], ["--mark", "--split"], ["--base", "/docs/", "--set", "patience-ms=900"]]) {
-    const page = '<!doctype html><title>x</title><img src="a.jpg">';
-    const folder = plant(t, { "index.html": page, "a.jpg": noise("a", 99_000), _headers: "x" });
+    const page = '<!doctype html><title>x</title><a href="b.html">b</a>';
+    const next = { "b.html": `${page}<img src="a.jpg">`, "a.jpg": noise("a", 299_000) };
+    const folder = plant(t, { "index.html": page, ...next, _headers: "x" });
     const site = await CheckedSite.start(t);
     const { stdout } = await runCli(["prepare", folder, "--signal", site.server.url, "--no-cache", ...args]);
     assert.match(stdout, /rivulet check URL/);
     const base = args.includes("--base") ? "/docs/" : "/";
     const faults = { [`${base}_headers`]: { status: 404 } };
     const host = await site.cdn({ files: new Map(), mounts: { [base]: folder }, compress: true, faults });
-    assertFine(await check(host.url + base), "scripts", "service-worker", "staleness", "ranges", "transfer");
+    assertFine(
+      await check(host.url + base),
+      "scripts",
+      "service-worker",
+      "staleness",
+      "ranges",
+      "transfer",
+      "savings",
+    );
   }
 });
 
@@ -63,6 +73,7 @@ fullTest("a CDN, integrity, a nonce, Trusted Types and an own Service Worker rai
   site.csp(
     `script-src 'nonce-abc' 'strict-dynamic'; connect-src SIGNAL ${cdn.url}; require-trusted-types-for 'script'; trusted-types rivulet`,
   );
+  site.edit("/index.html", "<img src", `<img loading="lazy" data-rivulet="${cdn.url}/alps.jpg"><img src`);
   assertFine(await site.check(...NO_TRANSFER), "scripts", "service-worker", "cors", "csp");
 });
 
@@ -77,6 +88,39 @@ fullTest("a page that imports the module is checked with a signed manifest of th
   assert.deepEqual((await site.check(...args, "--manifest-key", "A".repeat(43))).problems, [
     "failed manifest",
   ]);
+});
+
+fullTest("a Service Worker for another scope does not compete, and none is said to run", async (t) => {
+  const site = await CheckedSite.start(t);
+  site.put("/push.js", "");
+  site.edit(
+    "/index.html",
+    "<body>",
+    '<script>navigator.serviceWorker.register("/push.js", { scope: "/push/" })</script>',
+  );
+  const checked = await site.check(...NO_TRANSFER);
+  assertFine(checked, "service-worker");
+  assert.doesNotMatch(checked.output, /controls/);
+});
+
+fullTest("a precache list is named only if its hash of the page is wrong", async (t) => {
+  const site = await CheckedSite.start(t);
+  site.attribute("data-worker", "/sw.js");
+  site.put("/sw.js", 'importScripts("/rivulet-sw.js"); importScripts("./assets.js"); fetch("ngsw.json");');
+  const lists = {
+    "/assets.js": (page: string) => [{ hash: sriHash("sha256", page), url: "index.html" }],
+    "/ngsw.json": (page: string) => ({ "/index.html": createHash("sha1").update(page).digest("hex") }),
+  };
+  for (const [path, listOf] of Object.entries(lists)) {
+    site.put(path, JSON.stringify(listOf("before"), null, 2));
+    const { results } = await site.check(...NO_TRANSFER);
+    assert.equal(
+      results.get("service-worker")?.message,
+      `${path} lists a hash that this page does not have.`,
+    );
+    site.put(path, JSON.stringify(listOf(site.text("/index.html"))).replaceAll("+", "\\u002B"));
+    assertFine(await site.check(...NO_TRANSFER), "service-worker");
+  }
 });
 
 const STREAM = {
@@ -184,7 +228,7 @@ fullTest("silent, stalled and endless responses, and a slow regular expression, 
   const bomb = gzipSync(Buffer.alloc(2 ** 24));
   site.put("/photo.jpg", Buffer.concat(Array.from({ length: 600 }, () => bomb)));
   site.headers("/photo.jpg", { "Content-Encoding": "gzip" });
-  assert.match((await site.check(...NO_TRANSFER)).results.get("staleness")?.message ?? "", /^Changed/);
+  assert.match((await site.check(...NO_TRANSFER)).results.get("staleness")?.message ?? "", /^Other bytes/);
   site.attribute("data-ignore-path", "(a+)+b");
   site.edit("/index.html", "/photo.jpg", `/${"a".repeat(60)}`);
   assert.deepEqual((await site.check(...NO_TRANSFER)).problems, ["failed manifest"]);

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { minute } from "#sdk/base/time.ts";
 import { scopeOf, whyBlocked } from "#sdk/cli/check/addresses.ts";
-import { lifetimeMs } from "#sdk/cli/check/caching.ts";
 import { checkCompression } from "#sdk/cli/check/files.ts";
 import { readPlaylist } from "#sdk/cli/check/first-segment.ts";
 import type { HttpRequest, HttpResponse } from "#sdk/cli/check/http-client.ts";
 import { judgeMapping, judgeRelay, noStun } from "#sdk/cli/check/ice.ts";
 import { checkHttps } from "#sdk/cli/check/page.ts";
+import { lifetimeMs } from "#sdk/platform/origin/freshness.ts";
 
 // These rules are about sites that are not on loopback. Nothing here is requested.
 

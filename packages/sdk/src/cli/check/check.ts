@@ -38,7 +38,8 @@ export const checkCommand: Command<typeof ARGUMENTS> = {
   usage: `Usage: rivulet check URL [OPTIONS]
 
 Tests the page at URL: its tag and scripts, the manifest and a sample of its files, CORS, CSP,
-the signaling server, STUN, TURN, and a transfer between two peers. Exits with 1 if a check fails.
+the signaling server, STUN, TURN, and a transfer between two peers. It estimates what a second
+visitor would save, and runs no browser. Exits with 1 if a check fails.
 
 ${describeOptions(CHECK_OPTIONS)}
 

@@ -24,6 +24,7 @@ export const CHECK_IDS = [
   "turn",
   "transfer",
   "relay",
+  "savings",
 ] as const;
 
 export type CheckId = (typeof CHECK_IDS)[number];
@@ -45,6 +46,8 @@ export interface Finding {
 export interface Result extends Finding {
   readonly id: CheckId;
 }
+
+export type Findings = Partial<Record<CheckId, Finding>>;
 
 /** A finding, and what later checks build on. */
 export type Found<Value> = Finding & { readonly value: Value };
@@ -127,6 +130,16 @@ export class Checklist {
     value.catch(() => {});
     this.#findings.set(id, finding);
     return value;
+  }
+
+  /** Of the checks that were added so far, and not turned off. Skips the calling check if one has failed. */
+  async passed(): Promise<Findings> {
+    const findings: Findings = {};
+    for (const [id, finding] of [...this.#findings]) {
+      if ((await finding).status === "failed") stop(blockedBy(id));
+      if (!this.#skip.includes(id)) findings[id] = await finding;
+    }
+    return findings;
   }
 
   async *results(): AsyncGenerator<Result> {

@@ -1,6 +1,6 @@
 import { parseUrl } from "../../platform/urls.ts";
-import { CspPolicy, type CspRequest, sriHash } from "../csp-policy.ts";
-import { attributeOf, type Element, locationOf, textOf } from "../prepare/html-page.ts";
+import { CspPolicy, type CspRequest } from "../csp-policy.ts";
+import { attributeOf, type Element, locationOf } from "../prepare/html-page.ts";
 import { type Finding, failed, ok, warning, worstOf } from "./checklist.ts";
 import type { HttpResponse } from "./http-client.ts";
 import type { Scripts } from "./scripts.ts";
@@ -9,6 +9,7 @@ import { markedElements, type Setup } from "./tag.ts";
 
 /** A request of Rivulet. */
 interface Need extends CspRequest {
+  readonly url: URL;
   readonly what: string;
   /** Rivulet works without it, and saves less. */
   readonly isOptional?: boolean;
@@ -40,15 +41,20 @@ export function checkCsp(
     return describe(policy, meta ? "The CSP in <meta>" : "The CSP", violations);
   });
   if (worker) {
-    const need: Need = { kind: "connect", url: worker.url, what: "its requests" };
-    for (const policy of CspPolicy.ofHeaders(worker.headers, worker.url))
-      findings.push(
-        ...describe(policy, `The CSP of ${worker.url.pathname}`, violationOf(policy, need, worker.url)),
-      );
+    const own: Need[] = [{ kind: "connect", url: worker.url, what: "its requests" }];
+    // It confirms files by the origin's current manifest.
+    for (const need of needs) if (need.what === "the manifest") own.push({ ...need, isOptional: true });
+    for (const policy of CspPolicy.ofHeaders(worker.headers, worker.url)) {
+      const violations = own.flatMap((need) => violationOf(policy, need, worker.url));
+      findings.push(...describe(policy, `The CSP of ${worker.url.pathname}`, violations));
+    }
   }
   const { size } = setup.policies;
   const policies = size === 1 ? "The policy allows" : `All ${size} policies allow`;
-  return worstOf(findings, ok(size === 0 ? "The page has no CSP." : `${policies} what Rivulet needs.`));
+  return worstOf(
+    findings,
+    ok(size === 0 ? "The page has no CSP." : `${policies} the requests that were checked.`),
+  );
 }
 
 function describe(policy: CspPolicy, name: string, violations: readonly Violation[]): Finding[] {
@@ -70,14 +76,8 @@ function violationOf(policy: CspPolicy, need: Need, self: URL): Violation[] {
     need.isInHtml &&
     (policy.has(directive, "'strict-dynamic'") ||
       policy.values(directive)?.some((source) => source.startsWith("'nonce-")));
-  if (url && needsNonce) return [{ what, isOptional, fix: "give the tag the nonce of the response" }];
-  const source = !url
-    ? `'${sriHash("sha256", need.inline ?? "")}'`
-    : url.protocol === "blob:"
-      ? "blob:"
-      : url.origin === self.origin
-        ? "'self'"
-        : url.origin;
+  if (needsNonce) return [{ what, isOptional, fix: "give the tag the nonce of the response" }];
+  const source = url.protocol === "blob:" ? "blob:" : url.origin === self.origin ? "'self'" : url.origin;
   // A wider `script-src` would allow more than a worker.
   const fix =
     kind === "worker" && directive !== "worker-src"
@@ -148,20 +148,7 @@ function elementNeeds(setup: Setup): Need[] {
   const needs: Need[] = [];
   const marked = new Set(markedElements(setup).map(({ tagName }) => tagName));
   const blob = { url: new URL(`blob:${url.origin}/`), isOptional: true };
-  const marker = html
-    .all("script")
-    .find((one) => attributeOf(one, "data-rivulet-prepared") !== undefined && !attributeOf(one, "src"));
-  if (marker) {
-    const script = { inline: textOf(marker), nonce: attributeOf(marker, "nonce"), element: marker };
-    needs.push({
-      kind: "script",
-      what: "the inline script of --mark",
-      url: undefined,
-      isOptional: true,
-      ...script,
-    });
-  }
-  if (marker || marked.has("img")) needs.push({ kind: "img", what: "marked images from peers", ...blob });
+  if (marked.has("img")) needs.push({ kind: "img", what: "marked images from peers", ...blob });
   if (marked.has("video") || marked.has("audio"))
     needs.push({ kind: "media", what: "marked media from peers", ...blob });
   const hasDownloads =

@@ -1,3 +1,4 @@
+import { gzipSync } from "node:zlib";
 import { equalBytes, KIB, MIB } from "../../base/bytes.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
@@ -15,6 +16,8 @@ export interface Sample {
   readonly file: ListedFile;
   /** The start of the response to a plain request. */
   readonly response: HttpResponse;
+  /** About how much of its size the origin sends, after compression. */
+  readonly sentShare: number;
   /** What the request for its last piece got, if it has more than one. `encoded`: a range of the compressed file. */
   readonly range?: "that range" | "another range" | "encoded" | `HTTP ${number}`;
   /** `decoded`: it is stored compressed, and browsers decode it to other bytes. */
@@ -32,21 +35,15 @@ const MAX_PIECE_BYTES = MIB;
 const HOST_FILES =
   /\/(_headers|_redirects|_routes\.json|_worker\.js|CNAME|netlify\.toml|(vercel|firebase|staticwebapp\.config)\.json)$/;
 
-export function isPage({ url, mediaType }: ListedFile): boolean {
-  return /html/.test(mediaType ?? "") || /\.html?$/i.test(url.pathname);
-}
-
-/** Files that the page names, the largest ones, the page itself, and others from all over the manifest. */
+/** Files that the page names, the largest ones, and others from all over the manifest. */
 export function chooseFiles(setup: Setup, manifest: SiteManifest): ListedFile[] {
   const listed = new Set(manifest.files.map(({ url }) => url.href));
   const isCopy = (url: string) => isPrecompressed(url) && listed.has(url.replace(/\.\w+$/, ""));
-  const usable = manifest.files
-    .filter(({ sizeBytes, isServed }) => sizeBytes > 0 && isServed)
+  // Hosts rewrite and move HTML, and it comes from the origin in any case.
+  const files = manifest.files
+    .filter((file) => file.sizeBytes > 0 && file.isServed && !file.isPage)
     .filter(({ url }) => !HOST_FILES.test(url.href) && !isCopy(url.href));
-  if (manifest.index.live) return usable.slice(-MAX_LIVE_FILES);
-
-  const files = usable.filter((file) => !isPage(file));
-  const own = setup.url.origin + setup.url.pathname.replace(/\/$/, "/index.html");
+  if (manifest.index.live) return files.slice(-MAX_LIVE_FILES);
   const named = manifest.find(urlsOfPage(setup).all).filter((file) => file && files.includes(file));
   const spread = Array.from(
     { length: MAX_FILES },
@@ -55,7 +52,6 @@ export function chooseFiles(setup: Setup, manifest: SiteManifest): ListedFile[] 
   const chosen = new Set([
     ...[...files].sort((a, b) => b.sizeBytes - a.sizeBytes).slice(0, 3),
     ...named.slice(0, 4),
-    usable.find(({ url }) => url.href === own),
     // Every other one first, so that those which fit still span the manifest.
     ...[0, 1].flatMap((rest) => spread.filter((_, at) => at % 2 === rest)),
   ]);
@@ -70,15 +66,15 @@ export async function sampleFile(visitor: Visitor, file: ListedFile): Promise<Sa
   const maxBytes = Math.min(sizeBytes, Math.max(HEAD_BYTES, hashedBytes));
   const response = await visitor.fetch(url, { what, maxBytes });
   const { status, headers, body, isWhole } = response;
-  const sample = { file, response };
+  const isEncoded = contentEncoding(headers) !== undefined;
+  const sample = { file, response, sentShare: isEncoded ? gzipSync(body).length / body.length : 1 };
   if (status === 401 || status === 403) return { ...sample, verdict: "denied" };
   if (status !== 200) return { ...sample, verdict: "missing" };
 
-  const isEncoded = contentEncoding(headers) !== undefined;
   const length = isWhole ? body.length : Number((!isEncoded && headers.get("content-length")) || Number.NaN);
   const isSameSize = Number.isNaN(length) ? maxBytes < sizeBytes : length === sizeBytes;
   if (!isSameSize || !hasPieces(file, body)) {
-    if (isHtml(response) && !isPage(file)) return { ...sample, verdict: "missing" };
+    if (isHtml(response)) return { ...sample, verdict: "missing" };
     const isStored = isPrecompressed(url.pathname) || headers.get("content-length") === String(sizeBytes);
     return { ...sample, verdict: isEncoded && isStored ? "decoded" : "changed" };
   }
@@ -97,7 +93,7 @@ export async function sampleFile(visitor: Visitor, file: ListedFile): Promise<Sa
   if (sent?.start !== start) return { ...sample, verdict: "same", range: "another range" };
   const isChanged = (sent.totalBytes ?? sizeBytes) !== sizeBytes || !hasPieces(file, part.body, start);
   const range = part.isWhole && part.body.length === end - start ? "that range" : "another range";
-  return { file, response, range, verdict: isChanged ? "changed" : "same" };
+  return { ...sample, range, verdict: isChanged ? "changed" : "same" };
 }
 
 /** Whether each complete piece in these bytes has its hash. `start` is the first byte of a piece. */

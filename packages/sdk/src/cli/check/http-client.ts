@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type ClientRequestArgs, get, type IncomingMessage } from "node:http";
 import { get as getSecurely } from "node:https";
 import type { LookupFunction } from "node:net";
-import { pipeline, type Readable, type Transform } from "node:stream";
+import { pipeline, type Readable } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
 import { attempt } from "../../base/attempt.ts";
 import { KIB } from "../../base/bytes.ts";
@@ -44,13 +44,6 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 const MAX_HEADER_BYTES = 256 * KIB;
 /** All requests together may take this many timeouts. */
 const TIMEOUTS_IN_ALL = 6;
-
-const DECODERS: ReadonlyMap<string, () => Transform> = new Map([
-  ["gzip", createUnzip],
-  ["x-gzip", createUnzip],
-  ["deflate", createUnzip],
-  ["br", createBrotliDecompress],
-]);
 
 /** Browsers resolve every name below `localhost` by themselves. */
 const lookupAsBrowser: LookupFunction = (host, options, done) =>
@@ -140,27 +133,22 @@ export function unreachable(url: URL, error: unknown): Finding {
 }
 
 function unreadable(url: URL, error: unknown, isLate: boolean): Finding {
-  if (isLate)
-    return failed(
-      `${url} did not finish in time.`,
-      "Check the server, or raise --timeout.",
-      `slow ${url.host}`,
-    );
+  const because = (cause: string, what: string, fix: string) =>
+    failed(`${url} ${what}.`, fix, `${cause} ${url.host}`);
+  if (isLate) return because("slow", "did not finish in time", "Check the server, or raise --timeout.");
   return /^(Z_|ERR__ERROR|ERR_BROTLI)/.test((error as NodeJS.ErrnoException).code ?? "")
-    ? failed(
-        `${url} is not compressed as its Content-Encoding says.`,
-        "Send that header only with compressed files.",
-        `encoding ${url.host}`,
-      )
-    : failed(`The response for ${url} was interrupted.`, "Check the server's log.", `connect ${url.host}`);
+    ? because("encoding", "is not compressed as its Content-Encoding says", "Correct or remove that header.")
+    : because("connect", "was interrupted", "Check the server's log.");
 }
 
 async function read(
   response: IncomingMessage,
   { maxBytes }: HttpRequest,
 ): Promise<Pick<HttpResponse, "body" | "isWhole">> {
-  const encoding = response.statusCode === 206 ? undefined : response.headers["content-encoding"];
-  const decoder = DECODERS.get(encoding?.trim().toLowerCase() ?? "")?.();
+  const encoding = (response.statusCode !== 206 && response.headers["content-encoding"]) || "";
+  const decoder = /^br$/i.test(encoding)
+    ? createBrotliDecompress()
+    : /gzip|deflate/i.test(encoding) && createUnzip();
   const source: Readable = decoder ? pipeline(response, decoder, () => {}) : response;
   const body = await readBounded(source, maxBytes);
   return { body: body.subarray(0, maxBytes), isWhole: body.length <= maxBytes };

@@ -79,7 +79,7 @@ export async function checkStun(setup: Setup, welcome: WelcomeMessage): Promise<
 
 export function noStun(scope: Scope): Finding {
   return (scope === "public" ? failed : warning)(
-    "There is no STUN server, so only visitors in the same network can connect.",
+    "Neither the options nor the signaling server name a STUN server. Without one, only visitors in the same network can connect.",
     "Start the signaling server with --stun-port 3478 and open that UDP port, or set --stun-urls.",
   );
 }

@@ -1,20 +1,22 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { loadManifestIndex, ManifestIndex, servedResources } from "../../client/manifest/manifest-index.ts";
 import { downloadManifest, type ManifestFile } from "../../client/manifest/manifest-loader.ts";
 import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import { type ManifestPart, partPath } from "../../content/manifest-parts.ts";
+import { routeFinder } from "../../content/routes.ts";
+import { choosePaths, DESKTOP } from "../../content/srcset.ts";
 import { sha256 } from "../../platform/node/peer-platform.ts";
 import { bounded } from "./bounded.ts";
-import { fail, stop, warning } from "./checklist.ts";
+import { fail, optional, Stop, stop, warning } from "./checklist.ts";
 import { type HttpResponse, missingAs, serverError } from "./http-client.ts";
 import { originRefused } from "./refusals.ts";
 import type { Setup } from "./tag.ts";
 
 export interface ListedFile extends FileHashes {
   readonly url: URL;
+  readonly isPage: boolean;
   /** False if the page's options leave it to the browser. */
   readonly isServed: boolean;
 }
@@ -43,20 +45,17 @@ export async function fetchHashes({ visitor, options, token, hasTagOptions }: Se
   for (let attempt = 1; ; attempt++) {
     const response = await visitor.fetch(url, { what, login, maxBytes: MAX_MANIFEST_BYTES + 1, reads });
     const { code, message = "" } = response.status === 200 ? {} : serverError(response.body);
-    if (options.manifestKey && !missingAs(response)) await verifySignature(response, options.manifestKey);
+    if (options.manifestKey && response.isWhole && !missingAs(response))
+      await verifySignature(response, options.manifestKey);
     if (code === undefined || code === "not-found") return response;
-    if (code === "manifest-preparing" && attempt < ATTEMPTS) await sleep(second);
-    else if (code === "manifest-preparing")
-      stop(warning("The manifest service is still hashing the files.", "Check again in a minute."));
-    else if (code === "origin-not-allowed") stop(originRefused(url, visitor.page.url));
-    else
-      fail(
-        `The manifest service refused (${code}). ${message}`.trim(),
-        code.startsWith("token-")
-          ? "Pass a valid --token. Pages send theirs only with authHeaders."
-          : "See that code in docs/reference/errors.md.",
-        code.startsWith("token-") ? `token ${url.host}` : undefined,
-      );
+    if (code === "origin-not-allowed") stop(originRefused(url, visitor.page.url));
+    const refused = `The manifest service refused (${code}). ${message}`.trim();
+    if (code.startsWith("token-"))
+      fail(refused, "Pass a valid --token. Pages send theirs only with authHeaders.", `token ${url.host}`);
+    if (code !== "manifest-preparing") fail(refused, "See that code in docs/reference/errors.md.");
+    if (attempt === ATTEMPTS)
+      stop(warning("The manifest service is still hashing.", "Check again in a minute."));
+    await sleep(second);
   }
 }
 
@@ -79,43 +78,60 @@ export async function readManifest(
   const { parts } = index;
   const spread = [0, parts.length - 1, parts.length >> 1].map((at) => parts[at]);
   const chosen = new Set([...wanted.map((url) => index.partFor(url)), ...spread]);
-  const loadPart = async ({ id }: ManifestPart) => {
-    const url = new URL(partPath(id), index.url);
-    const part = await setup.visitor.fetch(url, { what: "the manifest", maxBytes: MAX_MANIFEST_BYTES >> 4 });
-    if (missingAs(part))
-      fail(`The manifest's part ${url} is missing.`, "Upload the folder rivulet-parts with the manifest.");
-    if (Buffer.from(await sha256(part.body)).toString("hex") !== id)
-      fail(`${url} does not have the hash that its name says.`, "Serve the parts byte for byte.");
-    return loadManifestIndex(asManifestFile(part), undefined, { index });
-  };
+  const load = async (part: ManifestPart) =>
+    loadManifestIndex(asManifestFile(await fetchPart(setup, index, part)), undefined, { index });
   const loaded = [...chosen].filter((part) => part !== undefined).slice(0, MAX_PARTS);
-  const lists = [index, ...(await Promise.all(loaded.map(loadPart)))];
+  const lists = [index, ...(await Promise.all(loaded.map(load)))];
   const serves = servedResources(setup.options);
   const files = lists.flatMap((list) =>
     list.served().map(([key, at]) => {
       const file = list.resource(at);
-      return { ...file, url: new URL(list.listedUrl(at)), isServed: serves(key, file.sizeBytes) };
+      const isPage = /html/.test(file.mediaType ?? "") || /\.html?$/i.test(key);
+      return { ...file, url: new URL(list.listedUrl(at)), isPage, isServed: serves(key, file.sizeBytes) };
     }),
   );
   return { response, index, lists, files, find: matcherOf(setup, lists, files) };
 }
 
-function verifySignature(response: HttpResponse, key: string): Promise<unknown> {
-  const { url, headers } = response;
-  return downloadManifest(asManifestFile(response, key)).catch((error) => {
-    if (!(error instanceof RivuletError) || error.code !== "manifest-untrusted") throw error;
-    if (headers.has(SIGNATURE_HEADER))
-      fail(
-        `${url} is not signed with the page's manifest key.`,
-        "Set data-manifest-key to the x of the service's /manifest-key, and keep that key with --manifest-key-file.",
-        "signature",
-      );
-    fail(
-      `The page has a manifest key, but ${url} has no ${SIGNATURE_HEADER} header.`,
-      "Let your proxy pass that header on. For a static manifest, remove data-manifest-key.",
-      "signature",
-    );
+async function fetchPart({ visitor }: Setup, index: ManifestIndex, { id }: ManifestPart) {
+  const url = new URL(partPath(id), index.url);
+  const part = await visitor.fetch(url, { what: "the manifest", maxBytes: MAX_MANIFEST_BYTES >> 4 });
+  if (missingAs(part))
+    fail(`The manifest's part ${url} is missing.`, "Upload the folder rivulet-parts with the manifest.");
+  if (Buffer.from(await sha256(part.body)).toString("hex") !== id)
+    fail(`${url} does not have the hash that its name says.`, "Serve the parts byte for byte.");
+  return part;
+}
+
+/** Looks up the URLs that a page loads on a desktop screen. */
+export function routesOf(setup: Setup, { index }: SiteManifest) {
+  const tables = new Map<string, unknown>();
+  const find = routeFinder(index.routes, async (part) => {
+    if (!tables.has(part.id) && tables.size < MAX_PARTS)
+      tables.set(part.id, JSON.parse((await fetchPart(setup, index, part)).body.toString()));
+    return tables.get(part.id);
   });
+  const { folder } = index;
+  return async (url: string, kind: "files" | "guesses" = "files"): Promise<string[]> => {
+    try {
+      const route = `${url}/`.startsWith(folder) ? await find(url.slice(folder.length)) : undefined;
+      return choosePaths(route?.[kind] ?? [], DESKTOP).map((path) => folder + path);
+    } catch (error) {
+      if (error instanceof Stop) throw error;
+      return fail("The manifest's routes are malformed.", "Generate the manifest again.");
+    }
+  };
+}
+
+async function verifySignature(response: HttpResponse, key: string): Promise<void> {
+  if (await optional(downloadManifest(asManifestFile(response, key)))) return;
+  const [what, fix] = response.headers.has(SIGNATURE_HEADER)
+    ? [
+        "is not signed with it",
+        "Use the x of the service's /manifest-key, and keep it with --manifest-key-file.",
+      ]
+    : [`has no ${SIGNATURE_HEADER} header`, "Let your proxy pass it on. A static manifest takes no key."];
+  fail(`The page has a manifest key, but ${response.url} ${what}.`, fix, "signature");
 }
 
 function matcherOf(

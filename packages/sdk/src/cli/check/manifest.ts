@@ -1,7 +1,7 @@
 import { formatBytes } from "../../base/bytes.ts";
 import { someOf } from "../../base/names.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
-import { attributeOf } from "../prepare/html-page.ts";
+import { attributeOf, type Element } from "../prepare/html-page.ts";
 import { counted } from "../prepare/summary.ts";
 import { type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import { missingAs } from "./http-client.ts";
@@ -11,20 +11,22 @@ import { markedElements, type Setup } from "./tag.ts";
 
 const MAX_PAGE_URLS = 200;
 
+/** What these elements load, or link to. */
+export function urlsOf({ base }: Setup, elements: readonly Element[]): string[] {
+  const urls = elements.map((one) => {
+    const text = ["data-rivulet", "src", "href"].map((name) => attributeOf(one, name)).find(Boolean);
+    return (text && parseUrl(text, base)?.href.replace(/#.*/s, "")) ?? "";
+  });
+  return [...new Set(urls.filter((url) => /^https?:/.test(url)))].slice(0, MAX_PAGE_URLS);
+}
+
 /** The files that the page's HTML names, those with `data-rivulet` first. */
 export function urlsOfPage(setup: Setup): { readonly marked: string[]; readonly all: string[] } {
-  const absolute = (texts: readonly (string | undefined)[]) => {
-    const urls = texts.map((text) => (text ? (parseUrl(text, setup.base)?.href ?? "") : ""));
-    return [...new Set(urls.filter((url) => /^https?:/.test(url)))].slice(0, MAX_PAGE_URLS);
-  };
-  const marked = absolute(
-    markedElements(setup).map((one) => attributeOf(one, one.tagName === "a" ? "href" : "data-rivulet")),
-  );
+  const marked = markedElements(setup);
   const others = setup.html
     .all("img", "video", "audio", "source", "script", "link")
-    .filter((one) => !/canonical|alternate/i.test(attributeOf(one, "rel") ?? ""))
-    .map((one) => attributeOf(one, "src") ?? attributeOf(one, "href"));
-  return { marked, all: absolute([...marked, ...others]) };
+    .filter((one) => !/canonical|alternate/i.test(attributeOf(one, "rel") ?? ""));
+  return { marked: urlsOf(setup, marked), all: urlsOf(setup, [...marked, ...others]) };
 }
 
 export async function checkManifest(setup: Setup): Promise<Found<SiteManifest>> {
@@ -34,7 +36,7 @@ export async function checkManifest(setup: Setup): Promise<Found<SiteManifest>> 
   const url = new URL(options.manifest);
   const response = await fetchHashes(setup, url, "the manifest");
   if (options.authHeaders && [401, 403].includes(response.status))
-    stop(skipped("The manifest needs a viewer's login."));
+    stop(skipped("Access to the manifest was denied, and the page has authHeaders."));
   if (missingAs(response))
     fail(
       `${url} returned ${missingAs(response)}.`,
@@ -51,8 +53,9 @@ export async function checkManifest(setup: Setup): Promise<Found<SiteManifest>> 
     lists.some(({ content }) => content === (index.partFor(one)?.id ?? index.content));
   const found = manifest.find(all);
   const unlisted = all.filter((one, at) => !found[at] && isKnown(one));
-  const moved = unlisted.map((one) => new URL(index.base).origin + new URL(one).pathname);
-  const elsewhere = manifest.find(moved).findIndex(Boolean);
+  const moved = (one: string) => new URL(index.base).origin + new URL(one).pathname;
+  const foreign = found.some(Boolean) ? [] : unlisted.filter((one) => !one.startsWith(moved(one)));
+  const elsewhere = foreign[manifest.find(foreign.map(moved)).findIndex(Boolean)];
   const missing = unlisted.filter((one) => marked.includes(one));
   const leftOut = Number(response.headers.get("rivulet-left-out"));
   const findings = [
@@ -61,11 +64,9 @@ export async function checkManifest(setup: Setup): Promise<Found<SiteManifest>> 
       (files.length === 0
         ? failed("The manifest lists no files.", "Generate it from your build's output folder.")
         : warning("The page's options exclude all listed files.", "Check include, exclude and min-bytes.")),
-    elsewhere >= 0 &&
-    new URL(unlisted[elsewhere] ?? "").origin !== new URL(index.base).origin &&
-    !found.some(Boolean)
+    elsewhere
       ? warning(
-          `The page loads ${unlisted[elsewhere]}, but the manifest lists it as ${moved[elsewhere]}`,
+          `The page names ${elsewhere}, but the manifest lists it as ${moved(elsewhere)}`,
           "Correct `rivulet manifest --base`, or name the second host in data-mirrors.",
         )
       : missing.length > 0 &&

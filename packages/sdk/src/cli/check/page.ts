@@ -16,6 +16,7 @@ export interface Page {
   /** What its relative URLs refer to. */
   readonly base: string;
   readonly headers: Headers;
+  readonly body: Buffer;
   readonly html: HtmlPage;
   /** Each with the `<meta>` that it comes from, if it does. */
   readonly policies: ReadonlyMap<CspPolicy, Element | undefined>;
@@ -25,15 +26,13 @@ export interface Page {
 const MAX_PAGE_BYTES = 8 * MIB;
 
 export async function checkPage(http: HttpClient, given: URL, login?: Login): Promise<Found<Page>> {
+  // A name may be an intranet's, which may redirect to a private address.
+  const reach = scopeOf(given.hostname) === "loopback" ? "loopback" : "private";
   const response = await http.get(given, {
     maxBytes: MAX_PAGE_BYTES,
     headers: { accept: "text/html,application/xhtml+xml,*/*;q=0.8" },
     before: (url) => {
-      // A name may be an intranet's, which may redirect to a private address.
-      const unreachable = outOfReach(
-        url.hostname,
-        scopeOf(given.hostname) === "loopback" ? "loopback" : "private",
-      );
+      const unreachable = outOfReach(url.hostname, reach);
       return unreachable ? stop(unreachable) : authorizationFor(url, login);
     },
   });
@@ -57,7 +56,7 @@ export async function checkPage(http: HttpClient, given: URL, login?: Login): Pr
   const visitor = new Visitor(http, { url, scope, upgradesRequests, login });
   return {
     ...ok(response.isRedirected ? `${given} redirects to ${url}` : url.href),
-    value: { url, scope, base, headers, html, policies, visitor },
+    value: { url, scope, base, headers, body, html, policies, visitor },
   };
 }
 

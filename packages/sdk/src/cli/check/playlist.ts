@@ -34,7 +34,8 @@ export async function checkPlaylist(setup: Setup, given: string): Promise<Found<
   const load = async (url: URL, request: VisitorRequest) => {
     const response = await setup.visitor.fetch(url, request);
     const isDenied = response.status === 401 || response.status === 403;
-    if (isDenied && setup.options.authHeaders) stop(skipped("The stream needs a viewer's login."));
+    if (isDenied && setup.options.authHeaders)
+      stop(skipped("Access was denied, and the page has authHeaders."));
     const fix = isDenied
       ? "Pass a public or freshly signed URL."
       : "Check the URL, and that the stream is deployed.";
@@ -100,7 +101,7 @@ export async function checkSegmentHashes(
     );
   const { verdict } = await sampleFile(setup.visitor, { ...found, url: segment.url });
   return verdict === "same"
-    ? ok(`${beside} lists the segment, and its hash matches.`)
+    ? ok(`${beside} lists the segment, and the sampled pieces match.`)
     : failed(`${segment.url} differs from ${beside}`, fix);
 }
 
@@ -129,10 +130,10 @@ async function fromService(
       return failed(`${url} returned ${missingAs(response)}.`, "Let your proxy forward /segments.");
     const { isLive, segments } = parseSegmentList(response.body.toString());
     const listed = segments.find((one) => names.includes(one.url) && one.offset === segment.range?.offset);
-    if (!listed && isLive) return ok("The manifest service follows this live stream.");
+    if (!listed && isLive) return ok("The manifest service lists a live stream; no hash was compared.");
     if (!listed) continue;
     return hasPieces(listed, loaded.body) && (!loaded.isWhole || loaded.body.length === listed.sizeBytes)
-      ? ok("The manifest service lists the segment, and its hash matches.")
+      ? ok("The manifest service lists the segment, and the sampled pieces match.")
       : failed(
           `The manifest service has other bytes for ${segment.url} than this visitor.`,
           "Serve the same segments to everyone, and purge replaced ones from your CDN.",

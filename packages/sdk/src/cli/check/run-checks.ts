@@ -7,6 +7,7 @@ import { checkStun, checkTurn } from "./ice.ts";
 import { checkManifest } from "./manifest.ts";
 import { checkHttps, checkPage } from "./page.ts";
 import { checkPlaylist, checkSegmentHashes } from "./playlist.ts";
+import { checkSavings } from "./savings.ts";
 import { checkScripts } from "./scripts.ts";
 import { checkServiceWorker } from "./service-worker.ts";
 import { checkOrigin, checkPolicy, checkToken, checkWebSocket } from "./signaling.ts";
@@ -72,5 +73,9 @@ export function runChecks(plan: CheckPlan): AsyncGenerator<Result> {
   const visited = () => Promise.all(requests.map(optional)).then(() => tag);
   checks.add("cors", async () => (await visited()).visitor.checkCors());
   checks.add("csp", async () => checkCsp(await visited(), await optional(scripts), await optional(worker)));
+  checks.add("savings", async () => {
+    const findings = await checks.passed();
+    return checkSavings({ findings, setup: await tag, manifest: await manifest, samples: await files });
+  });
   return checks.results();
 }

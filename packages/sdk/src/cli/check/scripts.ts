@@ -45,7 +45,7 @@ export async function checkScripts(
   manifest: SiteManifest | undefined,
 ): Promise<Found<Scripts>> {
   const { tag, options, html } = setup;
-  if (!tag || attributeOf(tag, "src") === undefined) stop(skipped("The page bundles Rivulet."));
+  if (!tag || attributeOf(tag, "src") === undefined) stop(skipped("The HTML names no rivulet.js."));
   const main = await loadTag(setup, tag);
   const text = main.body.toString();
   if (!text.includes("RivuletError")) fail(`${main.url} is not rivulet.js.`, "Correct the tag's src.");
@@ -125,6 +125,10 @@ async function loadTag(setup: Setup, tag: Element): Promise<HttpResponse> {
     mode,
     tag: isModule ? "module" : "classic",
   });
+  const hasCharset =
+    attributeOf(tag, "charset") || /charset=/i.test(response.headers.get("content-type") ?? "");
+  if (!isModule && !hasCharset && /^(fffe|feff)/.test(setup.body.toString("hex", 0, 2)))
+    fail(`The page is in UTF-16, and ${url} has no charset of its own.`, 'Add charset="utf-8" to its tag.');
   const isOpaque = mode === "no-cors" && response.url.origin !== setup.url.origin;
   const hashes = attributeOf(tag, "integrity")?.match(/sha\d+-[\w+/=-]+/g) ?? [];
   const strongest = SRI_ALGORITHMS.filter((name) => hashes.some((hash) => hash.startsWith(name))).at(-1);

@@ -1,8 +1,7 @@
 import { parseUrl } from "../../platform/urls.ts";
-import { textOf } from "../prepare/html-page.ts";
-import { registrationsIn } from "../prepare/own-service-worker.ts";
 import { type Found, fail, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import type { HttpResponse } from "./http-client.ts";
+import { ownWorkersOf, stalePrecache } from "./own-worker.ts";
 import { loadScript, otherRelease, urlIn } from "./scripts.ts";
 import type { Setup } from "./tag.ts";
 
@@ -16,9 +15,20 @@ export async function checkServiceWorker(
   setup: Setup,
   version: string | undefined,
 ): Promise<Found<HttpResponse>> {
-  const url =
-    workerUrlOf(setup) ??
-    stop(skipped("No data-worker: only data-rivulet, players and rivulet.fetch use peers."));
+  const url = workerUrlOf(setup);
+  const other = (await ownWorkersOf(setup)).find(({ pathname }) => pathname !== url?.pathname);
+  const own = other ?? url;
+  const findings = [
+    own && (await stalePrecache(setup, own)),
+    other &&
+      warning(
+        `The page's scripts name the Service Worker ${other.pathname}, and data-worker does not. A page can have only one.`,
+        `Begin that script with importScripts("${url?.pathname ?? "/rivulet-sw.js"}"), and set data-worker="${other.pathname}".`,
+      ),
+  ];
+  const none = skipped("No data-worker: only data-rivulet, players and rivulet.fetch use peers.");
+  // Without a manifest in its tag, a page has no use for Rivulet's Service Worker.
+  if (!url) stop(worstOf(setup.hasTagOptions && setup.options.manifest ? findings : [], none));
   const serveHere = "Serve it at that URL, from the page's own origin.";
   if (url.origin !== setup.url.origin) fail(`${url} is on another origin than the page.`, serveHere);
   const what = "rivulet-sw.js";
@@ -46,22 +56,8 @@ export async function checkServiceWorker(
     ? response
     : await loadScript(setup, urlIn({ ...setup, base: url.href }, imported ?? ""), { what, mode: "no-cors" });
 
-  const other = setup.html
-    .all("script")
-    .flatMap((one) => registrationsIn(textOf(one)))
-    .map(({ url: path }) => parseUrl(path, setup.base))
-    .find((one) => one && one.pathname !== url.pathname && setup.url.href.startsWith(folderOf(one)));
-  const findings = [
-    otherRelease(script, version),
-    other &&
-      warning(
-        `The page also registers ${other.pathname}, which replaces Rivulet's Service Worker.`,
-        `Begin that script with importScripts("${script.url.pathname}"), and set data-worker="${other.pathname}".`,
-      ),
-  ];
-  return { ...worstOf(findings, ok(`${url.pathname} controls ${scope.pathname}`)), value: response };
-}
-
-function folderOf({ origin, pathname }: URL): string {
-  return origin + pathname.replace(/[^/]*$/, "");
+  const fine = ok(
+    `${url.pathname} is served for the scope ${scope.pathname}. Whether a browser activates it was not tested.`,
+  );
+  return { ...worstOf([otherRelease(script, version), ...findings], fine), value: response };
 }

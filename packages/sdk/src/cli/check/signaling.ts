@@ -90,5 +90,5 @@ export function checkPolicy({ policy = OPEN_POLICY }: WelcomeMessage): Finding {
     return warning("Every visit is in the control group.", change("a lower controlPercent"));
   if (!uploads)
     return warning("The site's policy turns uploads off, so only seeders send.", change('"uploads": true'));
-  return ok(`Peers are on ${limits.join(", ") || "for all visitors"}.`);
+  return ok(`The site's policy allows peers ${limits.join(", ") || "for all visitors"}.`);
 }

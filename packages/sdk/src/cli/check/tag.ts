@@ -102,12 +102,7 @@ function hasServer(script: Element): boolean {
 }
 
 function datasetOf({ attrs }: Element): Record<string, string> {
-  return Object.fromEntries(
-    attrs
-      .filter(({ name }) => name.startsWith("data-"))
-      .map(({ name, value }) => [
-        name.slice("data-".length).replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase()),
-        value,
-      ]),
-  );
+  const camelCase = (name: string) => name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
+  const data = attrs.filter(({ name }) => name.startsWith("data-"));
+  return Object.fromEntries(data.map(({ name, value }) => [camelCase(name.slice("data-".length)), value]));
 }

@@ -59,11 +59,9 @@ export class Visitor {
   /** As `load`, for what `connect-src` applies to. */
   async fetch(url: URL, request: VisitorRequest): Promise<HttpResponse> {
     const response = await this.load(url, request);
-    if (response.status < 400) {
-      this.fetched.set(this.upgraded(url).href, request.what);
-      if (response.url.origin !== this.upgraded(url).origin)
-        this.fetched.set(response.url.href, request.what);
-    }
+    if (response.status >= 400) return response;
+    this.fetched.set(this.upgraded(url).href, request.what);
+    if (response.url.origin !== this.upgraded(url).origin) this.fetched.set(response.url.href, request.what);
     return response;
   }
 
@@ -91,10 +89,7 @@ export class Visitor {
       },
       after: (url, response) => {
         if (origin === undefined || response.status >= 400) return;
-        const isFinal = response.status < 300;
-        const problem =
-          corsProblem(url, response.headers, { origin, what: request.what }) ??
-          (isFinal ? hiddenHeader(url, response.headers, request.reads) : undefined);
+        const problem = corsProblem(url, response, { ...request, origin });
         this.#origins.set(url.origin, this.#origins.get(url.origin) ?? problem);
       },
     });
@@ -113,20 +108,15 @@ export class Visitor {
 
 function corsProblem(
   url: URL,
-  headers: Headers,
-  { origin, what }: { readonly origin: string; readonly what: string },
+  { status, headers }: Pick<HttpResponse, "status" | "headers">,
+  { origin, what, reads }: VisitorRequest & { readonly origin: string },
 ): Finding | undefined {
   const allowed = headers.get("access-control-allow-origin");
-  if (allowed === "*" || allowed === origin) return undefined;
   const sent = allowed === null ? "without Access-Control-Allow-Origin" : `for the origin "${allowed}"`;
-  return failed(
-    `${url.origin} sends ${what} ${sent}.`,
-    `Send "Access-Control-Allow-Origin: ${origin === "null" ? "*" : origin}" from that host, once, and purge its cache.`,
-  );
-}
-
-function hiddenHeader(url: URL, headers: Headers, name: string | undefined): Finding | undefined {
+  const fix = `Send "Access-Control-Allow-Origin: ${origin === "null" ? "*" : origin}" from that host, once, and purge its cache.`;
+  if (allowed !== "*" && allowed !== origin) return failed(`${url.origin} sends ${what} ${sent}.`, fix);
+  if (status >= 300 || !reads || !headers.has(reads)) return undefined;
   const exposed = (headers.get("access-control-expose-headers") ?? "").toLowerCase().split(/\s*,\s*/);
-  if (!name || !headers.has(name) || exposed.includes(name) || exposed.includes("*")) return undefined;
-  return failed(`${url.origin} hides the header ${name}.`, `Add ${name} to Access-Control-Expose-Headers.`);
+  if (exposed.includes(reads) || exposed.includes("*")) return undefined;
+  return failed(`${url.origin} hides the header ${reads}.`, `Add ${reads} to Access-Control-Expose-Headers.`);
 }

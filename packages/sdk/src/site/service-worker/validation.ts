@@ -2,6 +2,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { variesByVisitor } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
+import { lifetimeMs, mayBeEdited } from "../../platform/origin/freshness.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import { HEADS } from "../../platform/store/indexeddb-records.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
@@ -144,26 +145,9 @@ export class Validation {
  */
 export type Match = "listed" | "same-length" | "other" | "unknown";
 
-/** Unlike text and data, these formats are rarely rewritten between two deployments. */
-const STATIC_FORMATS =
-  /^(image\/(?!svg|bmp)|video\/|audio\/(?!(x-)?wav)|font\/woff|application\/(zip|gzip|pdf|wasm|vnd\.openxml))/;
-
-/** A hexadecimal content hash in a file's name. Digits alone may be a date. */
-const HASHED_NAME = /\b(?=\w*\d[a-f])[\da-f]{8,}\.[^/]+$/;
-
 /** False where no response would be `listed`. */
 export function canBeMatched(listed: ListedFile): boolean {
   return listed.publishedAt !== undefined || !mayBeEdited(listed, null);
-}
-
-/** Whether a file may have been replaced without a new manifest. `modified`: its Last-Modified. */
-function mayBeEdited(
-  { listedUrl, mediaType, publishedAt, isOptedIn }: ListedFile,
-  modified: string | null,
-): boolean {
-  if (HASHED_NAME.test(listedUrl)) return false;
-  if (modified && publishedAt) return Date.parse(modified) > publishedAt;
-  return !isOptedIn && !STATIC_FORMATS.test(mediaType ?? "");
 }
 
 export function compareResponse(
@@ -246,19 +230,7 @@ export function mayBeStale(head: OriginHead): boolean {
 /** Whether a browser's cache would use the response without revalidation (RFC 9111 §4.2). */
 export function isFresh(head: OriginHead, now = Date.now()): boolean {
   const headers = headersOf(head);
-  const control = headers.get("cache-control") ?? "";
-  if (/no-(cache|store)/i.test(control)) return false;
-  const date = (name: string) => Date.parse(headers.get(name) ?? "");
-  const sentAt = date("date") || head.saidAt;
-  const [, maxAge] = /max-age="?(\d+)/i.exec(control) ?? [];
-  const lifetimeMs =
-    maxAge !== undefined
-      ? Number(maxAge) * second
-      : headers.has("expires")
-        ? (date("expires") || 0) - sentAt
-        : // The usual guess where the origin says nothing: a tenth of the file's age.
-          (sentAt - (date("last-modified") || sentAt)) / 10;
-  return now - head.saidAt + Number(headers.get("age") ?? 0) * second < lifetimeMs;
+  return now - head.saidAt + Number(headers.get("age") ?? 0) * second < lifetimeMs(headers, head.saidAt);
 }
 
 /** nginx omits Accept-Ranges from a 206. Without it, pdf.js waits for the whole file. */

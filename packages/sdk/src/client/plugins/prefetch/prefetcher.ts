@@ -1,9 +1,9 @@
 import { second } from "../../../base/time.ts";
 import { kindOf } from "../../../content/file-kind.ts";
 import type { Conditions } from "../../../platform/conditions.ts";
+import { filesOf, type Listing, type PageFiles } from "../../next-page/page-files.ts";
 import type { PrefetchSite, Wish, Wishes } from "../../next-page/wishes.ts";
 import type { PrefetchLedger } from "./ledger.ts";
-import { filesOf, type Listing, type PageFiles } from "./page-files.ts";
 import type { RouteTables } from "./route-tables.ts";
 
 /** A listed file, as the engine has it now. */

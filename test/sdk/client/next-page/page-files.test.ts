@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { filesOf } from "#sdk/client/next-page/page-files.ts";
 import { type Wish, withNamed } from "#sdk/client/next-page/wishes.ts";
-import { filesOf } from "#sdk/client/plugins/prefetch/page-files.ts";
 
 const SITE = "https://site.example/";
 

@@ -1,8 +1,8 @@
-import { globMatcher } from "../../../base/glob.ts";
-import { isAsset, kindOf, mayLoadOthers } from "../../../content/file-kind.ts";
-import { decoded } from "../../../content/url-path.ts";
-import { keyOf } from "../../../platform/urls.ts";
-import type { Wish } from "../../next-page/wishes.ts";
+import { globMatcher } from "../../base/glob.ts";
+import { isAsset, kindOf, mayLoadOthers } from "../../content/file-kind.ts";
+import { decoded } from "../../content/url-path.ts";
+import { keyOf } from "../../platform/urls.ts";
+import type { Wish } from "./wishes.ts";
 
 /** The files that the loaded manifests list. */
 export interface Listing {

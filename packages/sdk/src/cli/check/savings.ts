@@ -1,0 +1,155 @@
+import { attempt } from "../../base/attempt.ts";
+import { formatBytes, KIB, MIB } from "../../base/bytes.ts";
+import { fixedWaitMs } from "../../client/deadlines.ts";
+import { filesOf } from "../../client/next-page/page-files.ts";
+import { withNamed } from "../../client/next-page/wishes.ts";
+import { APP_SHELL } from "../../content/routes.ts";
+import { attributeOf, type Element } from "../prepare/html-page.ts";
+import { bypassOf } from "./caching.ts";
+import { type Finding, type Findings, ok, skipped, warning } from "./checklist.ts";
+import type { Sample } from "./file-sample.ts";
+import { urlsOf, urlsOfPage } from "./manifest.ts";
+import { type ListedFile, readManifest, routesOf, type SiteManifest } from "./manifest-reader.ts";
+import { markedElements, type Setup } from "./tag.ts";
+
+/** What the other checks saw. */
+interface Seen {
+  readonly setup: Setup;
+  readonly manifest: SiteManifest;
+  readonly samples: readonly Sample[];
+  readonly findings: Findings;
+}
+
+type Saving = { readonly bytes: number; readonly text: string; readonly fix?: string | undefined };
+
+/** Rivulet's scripts for a visitor with peers, gzipped. */
+const SCRIPT_BYTES = 180 * KIB;
+/** As many as a page prefetches for. */
+const MAX_LINKS = 50;
+
+const upTo = (bytes: number, what: string) => ({ bytes, text: `up to ${formatBytes(bytes)}, for ${what}.` });
+const nothing = (cause: string, fix?: string): Saving => ({ bytes: 0, text: `nothing. ${cause}`, fix });
+
+/** Estimates the origin's bytes that a visitor saves while an earlier one, who has loaded the same files, is online. */
+export async function checkSavings(seen: Seen): Promise<Finding> {
+  const { setup, manifest, findings } = seen;
+  if (!setup.hasTagOptions || manifest.index.live || findings.playlist)
+    return skipped("Not estimated for a stream, or for a page that calls Rivulet from its code.");
+  if (findings["service-worker"] === undefined) return skipped("It needs the result of service-worker.");
+  const none = "A second visitor would save nothing.";
+  if (findings.policy?.status === "warning")
+    return warning(`${none} ${findings.policy.message}`, findings.policy.fix);
+  if (!setup.options.upload)
+    return warning(`${none} Visitors do not upload.`, "Remove data-upload, or run a seeder.");
+  const [first, next] = [firstPage(seen), await nextPage(seen)];
+  const estimate = `First page: ${first.text} Next page: ${next.text} Rivulet's scripts cost about ${formatBytes(SCRIPT_BYTES)} once.`;
+  if (first.bytes + next.bytes > SCRIPT_BYTES) return ok(`Estimate for a second visitor. ${estimate}`);
+  const unseen =
+    "If scripts load large files, name them in data-prefetch; for a player, pass --playlist. Otherwise this page does not need Rivulet.";
+  return warning(`No net saving was found for a second visitor. ${estimate}`, next.fix ?? unseen);
+}
+
+function firstPage(seen: Seen): Saving {
+  const { setup, manifest } = seen;
+  const filesIn = (elements: readonly Element[]) => manifest.find(urlsOf(setup, elements));
+  const isLate = (one: Element) =>
+    attributeOf(one, "loading") === "lazy" || /^(video|audio)$/.test(one.tagName);
+  const waits = Boolean(fixedWaitMs(setup.options));
+  const marked = markedElements(setup).filter((one) => one.tagName !== "a" && (waits || isLate(one)));
+  // These begin after the Service Worker has started.
+  const isClicked = (one: Element) =>
+    attributeOf(one, "download") !== undefined || attributeOf(one, "preload") === "none";
+  const archives = filesIn(setup.html.all("a")).filter((file) => /^$|zip$/.test(file?.mediaType ?? ""));
+  const clicked = [...archives, ...filesIn(setup.html.elements.filter(isClicked))];
+  const optedIn = filesIn(markedElements(setup));
+  const large = clicked.filter((file) => file && (file.sizeBytes >= MIB || optedIn.includes(file)));
+  const bytes = savedBytes(seen, [...filesIn(marked), ...large.filter((file) => isHandled(seen, file))]);
+  if (bytes > 0) return upTo(bytes, "its downloads, media and data-rivulet files");
+  return nothing(waits ? "No listed file has data-rivulet." : "Its files do not wait for peers to connect.");
+}
+
+async function nextPage(seen: Seen): Promise<Saving> {
+  const { setup, findings } = seen;
+  const { prefetchBytes, store } = setup.options;
+  const worker = findings["service-worker"];
+  if (worker?.status !== "ok") return nothing(worker?.message ?? "", worker?.fix ?? "Set data-worker.");
+  if (prefetchBytes === 0 || store === "memory")
+    return nothing("The tag turns prefetching off.", "Remove data-prefetch-bytes and data-store.");
+  const { own, pages } = await pagesAhead(seen);
+  // Their files may be in other parts than those that were loaded.
+  const wanted = pages.flatMap(({ urls }) => urls);
+  const manifest = await readManifest(setup, seen.manifest.response, wanted);
+  const loaded = new Set(manifest.find(own));
+  const estimates = pages.map(({ name, urls }) => {
+    const added = manifest.find(urls).filter((file) => file?.isServed && !loaded.has(file));
+    const handled = added.filter((file) => isHandled(seen, file));
+    return { name, added, handled, bytes: savedBytes(seen, handled, prefetchBytes) };
+  });
+  const [best] = estimates.sort((a, b) => b.bytes - a.bytes);
+  if (best?.bytes) return upTo(best.bytes, best.name);
+  if (estimates.some(({ handled }) => savedBytes(seen, handled) > 0))
+    return nothing("Its files exceed the prefetch budget.", "Raise data-prefetch-bytes.");
+  if (estimates.some(({ added }) => added.length > 0))
+    return nothing(
+      "The Service Worker bypasses its files.",
+      findings.caching?.fix ?? "Serve them as listed, from the page's own origin.",
+    );
+  if (manifest.index.routes === undefined)
+    return nothing("The manifest has no routes.", "List your HTML files in it, or set data-prefetch.");
+  return nothing("No link in the page's HTML leads to further listed files.");
+}
+
+/** The URLs that this page loads, and those that it would prefetch. */
+async function pagesAhead({ setup, manifest }: Seen) {
+  const routeOf = routesOf(setup, manifest);
+  const listing = {
+    lists: (url: string) => manifest.find([url]).some(Boolean),
+    urls: () => manifest.files.map(({ url }) => url.href),
+  };
+  const texts = (setup.site.prefetch ?? "").split(",").map((one) => one.trim());
+  const wishes = texts.flatMap((one) => attempt(() => withNamed([], one, setup.base)) ?? []);
+  const named = wishes.map((wish) => filesOf(wish, listing));
+  const links = urlsOf(setup, setup.html.all("a").filter(isPrefetched)).filter((url) =>
+    url.startsWith(`${setup.url.origin}/`),
+  );
+  const pages = [
+    { name: "data-prefetch", urls: named.flatMap(({ urls }) => urls) },
+    { name: "all lazy routes together", urls: await routeOf(manifest.index.folder + APP_SHELL, "guesses") },
+  ];
+  for (const url of [...named.flatMap(({ routes }) => routes), ...links.slice(0, MAX_LINKS)])
+    pages.push({ name: new URL(url).pathname, urls: await routeOf(url) });
+  return { pages, own: [...(await routeOf(setup.url.href)), ...urlsOfPage(setup).all] };
+}
+
+function isPrefetched(link: Element): boolean {
+  for (let at: Element["parentNode"] = link; at && "attrs" in at; at = at.parentNode)
+    if (attributeOf(at, "data-rivulet-prefetch") === "off") return false;
+  return true;
+}
+
+/** A file outside the sample is assumed to be served like one of its type. */
+function sampleFor({ samples }: Seen, { url, mediaType }: ListedFile): Sample | undefined {
+  return (
+    samples.find(({ file }) => file.url.href === url.href) ??
+    samples.find(({ file }) => file.mediaType === mediaType)
+  );
+}
+
+/** By the Service Worker. */
+function isHandled(seen: Seen, file: ListedFile | undefined): boolean {
+  if (seen.findings["service-worker"]?.status !== "ok") return false;
+  const sample = file && sampleFor(seen, file);
+  return file?.url.origin === seen.setup.url.origin && !(sample && bypassOf(sample, seen.manifest));
+}
+
+/** What the origin would send for the whole files that fit the budget. */
+function savedBytes(seen: Seen, files: readonly (ListedFile | undefined)[], budgetBytes = Infinity): number {
+  let [saved, spent] = [0, 0];
+  for (const file of new Set(files)) {
+    if (!file?.isServed || file.isPage || spent + file.sizeBytes > budgetBytes) continue;
+    const { verdict = "same", sentShare = 1 } = sampleFor(seen, file) ?? {};
+    spent += file.sizeBytes;
+    if (verdict === "same") saved += Math.ceil(file.sizeBytes * sentShare);
+  }
+  return saved;
+}

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Status } from "#sdk/cli/check/checklist.ts";
+import { CheckedSite, type SiteOptions } from "#test/support/cli/check-stage.ts";
+import { casesOf } from "#test/support/full.ts";
+
+type Case = readonly [site: string, Status, says: RegExp, make: (site: CheckedSite) => unknown, SiteOptions?];
+
+const nothing = () => {};
+const edit = (from: string, to: string) => (site: CheckedSite) => site.edit("/index.html", from, to);
+const attribute = (name: string, value: string) => (site: CheckedSite) => site.attribute(name, value);
+const unlink = edit('href="/gallery"', "");
+const routes = (json: string) => (site: CheckedSite) => site.edit("/rivulet.json", /"routes".*/, json);
+
+// biome-ignore format: one site on a line
+const CASES: readonly Case[] = [
+  ["a link to a page with one more image", "ok", /First page: nothing.*Next page: up to 300(\.0)? KiB, for \/gallery/, nothing],
+  ["no links", "warning", /do not wait for peers.*No link/, unlink],
+  ["no Service Worker", "warning", /Next page: nothing\. No data-worker/, attribute("data-worker", "off")],
+  ["a split manifest", "ok", /up to 300/, nothing, { prepare: ["--split"] }],
+  ["excluded links", "warning", /No link/, edit("<body", '<body data-rivulet-prefetch="off"')],
+  ["prefetching off", "warning", /turns prefetching off/, attribute("data-prefetch-bytes", "0")],
+  ["a small budget", "warning", /Raise data-prefetch-bytes/, attribute("data-prefetch-bytes", "1000")],
+  ["uploads off", "warning", /do not upload/, attribute("data-upload", "off")],
+  ["negotiated images", "warning", /bypasses its files.*Remove those headers/, (site) => site.headers("/alps.jpg", { Vary: "Accept" })],
+  ["a manifest without routes", "warning", /no routes/, routes("")],
+  ["malformed routes", "failed", /routes are malformed/, routes('"routes": {"files": [], "rows": [null]},')],
+  ["a missing route table", "failed", /rivulet-parts with/, routes(`"routes": [{"from": "", "id": "${"0".repeat(64)}"}],`)],
+  ["an app shell", "ok", /up to 300.*all lazy routes/, routes('"routes": {"files": ["alps.jpg"], "rows": [["*", [], [0]]]},')],
+  ["named files", "ok", /up to 68\d.*for data-prefetch/, attribute("data-prefetch", "*.bin")],
+  ["less to prefetch than the scripts cost", "warning", /No net saving.*up to 6\d\b/, (site) => { unlink(site); site.attribute("data-prefetch", "/data/"); }, { origin: { compress: true } }],
+  ["a marked download", "ok", /First page: up to 68\d/, edit(" download", " download data-rivulet")],
+  ["a marked image that does not wait", "ok", /First page: nothing/, edit("<img src", "<img data-rivulet")],
+  ["a marked image that waits", "ok", /First page: up to 68\b/, (site) => { edit("<img src", "<img data-rivulet")(site); site.attribute("data-patience-ms", "3000"); }],
+];
+
+for (const [name, expected, says, make, options] of casesOf(CASES, 3))
+  test(`the savings of a site with ${name}: ${expected}`, async (t) => {
+    const site = await CheckedSite.start(t, options);
+    await make(site);
+    const { results, output } = await site.check("--skip", "transfer");
+    const { status, message, fix } = results.get("savings") ?? {};
+    assert.equal(status, expected, output);
+    assert.match(`${message} ${fix}`, says);
+  });
