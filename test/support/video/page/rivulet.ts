@@ -2,7 +2,7 @@ import type { Rivulet } from "@rivulet/sdk";
 import { rivuletHls } from "@rivulet/sdk/hls";
 import { play } from "./play.ts";
 
-// As docs/video.md has it for the soonest first frame.
+// As docs/players.md has it for the soonest first frame.
 let rivulet: Rivulet | undefined;
 const load = async () => {
   ({ rivulet } = await import("./rivulet-start.ts"));
