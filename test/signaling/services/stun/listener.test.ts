@@ -51,6 +51,16 @@ test("where the interfaces cannot be listed it serves the wildcard address, and 
   assert.match(lines.join(), /AF_NETLINK/);
 });
 
+test("a named address that no interface lists responds as itself, and a wildcard gets a warning", async (t) => {
+  const { logger, lines } = keptLog();
+  const runtime = { ...nodeRuntime("silent"), logger };
+  const { port } = await listening(t, { runtime, options: { stunListen: ["127.0.0.2"] } });
+  assert.equal((await requestBinding(await udpSocket(t), "127.0.0.2", port)).from, "127.0.0.2");
+  assert.doesNotMatch(lines.join(), /wildcard/);
+  await listening(t, { runtime, options: { stunListen: ["0.0.0.0"] } });
+  assert.match(lines.join(), /wildcard.*--stun-listen/);
+});
+
 test("processes of a cluster share a port: the second takes over when the first stops", async (t) => {
   const first = await listening(t, { isClustered: true });
   const second = await listening(t, { isClustered: true, port: first.port });

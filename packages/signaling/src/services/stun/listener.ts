@@ -63,6 +63,12 @@ export class StunListener {
   /** @throws RivuletError `connection-failed` when the port cannot be listened on. */
   async listen(): Promise<void> {
     const { options, runtime, isClustered } = this.#parts;
+    if (options.stunListen.some((address) => WILDCARDS.includes(address))) {
+      const text =
+        "On a wildcard address STUN may respond from the wrong one of several addresses, and NATs drop such responses. " +
+        "List each address in --stun-listen, including that of a passthrough load balancer.";
+      runtime.logger.warn({ port: this.#port }, text);
+    }
     let isStandby = false;
     for (const address of this.#wanted()) {
       const error = await this.#bind(address);
