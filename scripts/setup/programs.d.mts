@@ -16,6 +16,8 @@ export type ProgramName =
   | "promtool"
   | "systemd-analyze"
   | "docker-compose"
+  | "kube-apiserver"
+  | "etcd"
   | "openssl";
 
 export const CHROMIUM_ARGS: readonly string[];

@@ -139,6 +139,20 @@ const PROGRAMS = {
     debianPackage: "docker-compose",
     versionFlag: "version",
   },
+  "kube-apiserver": {
+    env: "KUBE_APISERVER_PATH",
+    names: ["kube-apiserver"],
+    elsewhere: [],
+    condaPackage: "kubernetes-server",
+    versionFlag: "--version",
+  },
+  etcd: {
+    env: "ETCD_PATH",
+    names: ["etcd"],
+    elsewhere: [],
+    condaPackage: "etcd",
+    versionFlag: "--version",
+  },
   openssl: {
     env: "OPENSSL_PATH",
     names: ["openssl"],
