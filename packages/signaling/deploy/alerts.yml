@@ -46,6 +46,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use its policy file, and keeps the previous policy: see its log."
 
+      - alert: RivuletSignalSiteGroupsInvalid
+        expr: rivulet_site_groups_file_valid == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its site group file, and will not start again with it: see its log."
+
       - alert: RivuletSignalLags
         expr: nodejs_eventloop_lag_p99_seconds{job="rivulet-signal"} > 0.25
         for: 5m
@@ -72,6 +78,33 @@ groups:
         for: 15m
         annotations:
           summary: "Pages reach no peers for lack of STUN: set --stun-port, and open that UDP port."
+
+  - name: rivulet-manifests
+    rules:
+      - alert: RivuletManifestRequestsFail
+        expr: |
+          increase(rivulet_manifest_failures_total[15m]) > 100
+          and rate(rivulet_manifest_failures_total[15m])
+            / (rate(rivulet_manifest_requests_total[15m]) + rate(rivulet_manifest_segment_requests_total[15m])) > 0.2
+        for: 15m
+        annotations:
+          summary: "{{ $labels.instance }} fails a fifth of its manifest and segment list requests: see the status page."
+
+      - alert: RivuletManifestStoreFails
+        expr: increase(rivulet_manifest_store_errors_total[15m]) > 0
+        annotations:
+          summary: "{{ $labels.instance }} cannot store hashes: check the space and permissions of --manifest-store."
+
+      # Only segment lists count their savings. For /manifest, those in pages' reports stand in.
+      - alert: RivuletManifestCostsMore
+        expr: |
+          sum(increase(rivulet_manifest_origin_bytes_total[1h])) - 1e9
+            > sum(increase(rivulet_manifest_saved_bytes_total[1h]))
+          unless sum(increase(rivulet_audience_delivered_bytes_total{source="peers"}[1h]))
+            > sum(increase(rivulet_manifest_origin_bytes_total[1h])) - 1e9
+        for: 15m
+        annotations:
+          summary: "The manifest service fetches over 1 GB an hour more than peers save: use --origin-map or a prepared manifest."
 
   # From pages' reports, which clients can forge: let these notify a person, and never change a policy automatically.
   - name: rivulet-audience

@@ -1,8 +1,11 @@
 # Two signaling servers behind Caddy, with Redis between them and coturn beside them. Before `docker compose up`:
 #   1. enter your host names in Caddyfile, turnserver.conf and the variables below;
 #   2. mkdir secrets && openssl rand -hex 32 > secrets/turn-secret && openssl rand -hex 32 > secrets/metrics-token
-#   3. open UDP ports 3480 to 3483, on which the servers serve STUN; coturn has 3478.
+#   3. openssl genpkey -algorithm ed25519 > secrets/manifest-key
+#   4. chmod 700 secrets && chmod 644 secrets/*  # The containers read these files as other users.
+#   5. open UDP ports 3480 to 3483, on which the servers serve STUN; coturn has 3478.
 # The status page is then at https://signal.example/status. Its token is in secrets/metrics-token.
+# Tests have Compose resolve this file, but start no container.
 name: rivulet
 
 x-signal: &signal
@@ -21,9 +24,11 @@ x-signal: &signal
     RIVULET_SIGNAL_TURN_URLS: turn:turn.example:3478?transport=udp turn:turn.example:3478?transport=tcp
     RIVULET_SIGNAL_TURN_SECRET_FILE: /run/secrets/turn-secret
     RIVULET_SIGNAL_METRICS_TOKEN_FILE: /run/secrets/metrics-token
+    # With RIVULET_SIGNAL_ORIGINS, both servers sign with this key, so that pages can pin it as `manifestKey`.
+    RIVULET_SIGNAL_MANIFEST_KEY_FILE: /run/secrets/manifest-key
     RIVULET_SIGNAL_POLICY_FILE: /etc/rivulet/policy.json
     RIVULET_SIGNAL_DRAIN_MS: "10000"
-  secrets: [turn-secret, metrics-token]
+  secrets: [turn-secret, metrics-token, manifest-key]
   depends_on: [redis]
   # Docker's default of 10 s leaves draining no margin.
   stop_grace_period: 30s
@@ -95,6 +100,8 @@ secrets:
     file: ./secrets/turn-secret
   metrics-token:
     file: ./secrets/metrics-token
+  manifest-key:
+    file: ./secrets/manifest-key
 
 volumes:
   caddy-data:

@@ -159,3 +159,40 @@ test("a policy file that cannot be used is noticed", async (t) => {
   await server.reloadPolicy();
   assert.equal(complaints(await minutes(), ["RivuletSignalPolicyInvalid"]), "");
 });
+
+test("a site group file that cannot be used is noticed", async (t) => {
+  const siteGroupsFile = join(plant(t, { "groups.json": "{}" }), "groups.json");
+  const server = await runningServer(t, { siteGroupsFile });
+  assert.equal(complaints(await watched(server, async () => {}), []), "");
+  rmSync(siteGroupsFile);
+  await server.reloadSiteGroups();
+  assert.equal(complaints(await watched(server, async () => {}), ["RivuletSignalSiteGroupsInvalid"]), "");
+});
+
+/** Scrapes in which these counters grow by so much a minute. */
+function growing(rates: Record<string, number>): string[] {
+  return Array.from({ length: MINUTES }, (_, minute) =>
+    Object.entries(rates)
+      .map(([name, rate]) => `rivulet_${name} ${rate * minute}\n`)
+      .join(""),
+  );
+}
+
+test("a manifest service is noticed that fails, cannot store, or costs more than it saves", () => {
+  const healthy = {
+    manifest_requests_total: 0,
+    manifest_segment_requests_total: 1000,
+    manifest_failures_total: 50,
+    manifest_store_errors_total: 0,
+    manifest_origin_bytes_total: 1e8,
+    manifest_saved_bytes_total: 5e8,
+  };
+  const fires = (changes: Record<string, number>, ...alerts: string[]) =>
+    assert.equal(complaints(growing({ ...healthy, ...changes }), alerts), "");
+  fires({});
+  fires({ manifest_failures_total: 300 }, "RivuletManifestRequestsFail");
+  fires({ manifest_failures_total: 2, manifest_segment_requests_total: 2 });
+  fires({ manifest_store_errors_total: 1 }, "RivuletManifestStoreFails");
+  fires({ manifest_saved_bytes_total: 0 }, "RivuletManifestCostsMore");
+  fires({ manifest_saved_bytes_total: 0, 'audience_delivered_bytes_total{source="peers"}': 5e8 });
+});

@@ -13,6 +13,7 @@ import { startNginx } from "../../support/signaling/nginx-proxy.ts";
 import type { ProxyProcess } from "../../support/signaling/proxy-process.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import { TestClient } from "../../support/signaling/test-client.ts";
+import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 /** Only Linux has all of 127.0.0.0/8. */
@@ -49,7 +50,7 @@ async function namedServer(t: TestContext, name: string) {
     server.closeAllConnections();
   };
   t.after(stop);
-  return { name, stop, port: (server.address() as AddressInfo).port };
+  return { name, server, stop, port: (server.address() as AddressInfo).port };
 }
 
 function ask(
@@ -145,6 +146,30 @@ for (const { name, start, trustProxy } of EXAMPLES) {
       await waitFor(() => reached().catch(() => []), {
         until: (names) => names.length === 1 && names[0] !== first && /^process/.test(`${names}`),
       });
+    });
+
+    test("a manifest request may be as long as the server allows", async (t) => {
+      const paths = Array.from({ length: 100 }, (_, n) => `/${"folder/".repeat(63)}photo-${n}.jpg`);
+      const origin = await startTestOrigin({
+        files: new Map(paths.map((path) => [path, Buffer.from(path)])),
+      });
+      t.after(() => origin.close());
+      const service = { origins: [origin.url], manifestAllowPrivate: true, manifestPatienceMs: 60_000 };
+      const proxy = await start([(await runningServer(t, { trustProxy, ...service })).port]);
+      t.after(() => proxy.stop());
+      const query = paths.map((path) => `url=${encodeURIComponent(origin.url + path)}`).join("&");
+      assert.ok(query.length > 60_000);
+      assert.match(await ask(proxy, `/manifest?${query}`, "127.0.0.1", ""), /photo-0\.jpg.*photo-99\.jpg/s);
+    });
+
+    test("requests for segment lists reuse their upstream connections", async (t) => {
+      const { server, port } = await namedServer(t, "process");
+      const sockets = new Set<unknown>();
+      server.on("request", ({ url, socket }) => url === "/segments" && sockets.add(socket));
+      const proxy = await start([port]);
+      t.after(() => proxy.stop());
+      for (let n = 0; n < 20; n++) assert.equal(await ask(proxy, "/segments", "127.0.0.1", ""), "process");
+      assert.ok(sockets.size < 20);
     });
 
     test("a visitor is given the STUN server under the name that it dialled", async (t) => {

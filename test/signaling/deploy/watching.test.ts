@@ -56,7 +56,7 @@ for (const name of ["grafana-dashboard.json", "alerts.yml"]) {
   });
 }
 
-test("the dashboard is one that Grafana can read, with a panel's data in every panel", () => {
+test("each panel of the dashboard has its own id, a query and a place on the grid", () => {
   const { panels, uid, templating } = JSON.parse(deploy("grafana-dashboard.json"));
   assert.equal(uid, "rivulet-signal");
   assert.equal(templating.list[0].type, "datasource");
@@ -83,6 +83,7 @@ test("every variable of the examples is an option, and its value one that is tak
   assert.ok(compose.length >= 6);
   const command = readCommand({ args: [], env, readFile: () => Buffer.from("secret\n") });
   assert.equal(command.type, "run");
+  assert.ok(command.options.manifestKeyFile, "both servers sign with one key");
   for (const [name] of deploy("nginx.conf").matchAll(/RIVULET_SIGNAL_\w+/g)) {
     assert.doesNotThrow(
       () => readCommand({ args: [], env: { [name]: "" }, readFile: () => Buffer.of() }),
