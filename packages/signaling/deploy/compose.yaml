@@ -89,6 +89,7 @@ services:
 
 networks:
   # Without IPv6 in the container network, all IPv6 visitors would reach Caddy from one address.
+  # Before Docker 27, this needs "experimental": true and "ip6tables": true in /etc/docker/daemon.json.
   default:
     enable_ipv6: true
     ipam:

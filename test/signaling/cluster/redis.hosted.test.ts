@@ -14,7 +14,7 @@ import {
   sentinelOf,
 } from "#test/support/redis-stage.ts";
 
-/** As in docs/signaling/several-processes.md. */
+/** As in docs/server.md#redis. */
 const RULES = ["&rivulet:*", "+@connection", "+publish", "+subscribe", "+unsubscribe"];
 
 test("an ACL user with the documented rules logs in with a generated password, as given or percent-encoded", async (t) => {

@@ -17,7 +17,7 @@ const theirTracker = async () => {
 
 webTorrentTrackerContract("bittorrent-tracker", theirTracker);
 
-/** Differences that are meant: docs/signaling/webtorrent.md has their reasons. */
+/** Differences that are meant: docs/protocol/webtorrent.md lists them. */
 const differs = (
   title: string,
   play: (arrive: Arrive) => Promise<unknown>,

@@ -53,7 +53,7 @@ export function qualityMetrics(
   ];
 }
 
-/** What docs/scale.md needs. */
+/** What the capacity bench needs. */
 export function loadMetrics(prefix: string, { totals, viewerMs }: ShowResult): Metric[] {
   const perMinute = (count: number) => (60 * second * count) / viewerMs;
   return [

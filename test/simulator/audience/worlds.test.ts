@@ -113,7 +113,7 @@ fullTest("viewers with uplinks of 0.3 to 1.8 Mbit/s play low-latency parts witho
   assert.equal(measure(new Show(withSlowLinks(world)), world.span).stalls, 0);
 });
 
-fullTest("a steady live audience dials and announces as often as docs/scale.md assumes", (t) => {
+fullTest("a steady live audience dials and announces as often as the capacity bench assumes", (t) => {
   const span = { fromMs: minute, untilMs: 5 * minute };
   const world = worldOf({ ...SMALL, viewers: 100, measuredMs: span.untilMs - 24 * second });
   const { totals, viewerMs } = measure(new Show(world), span);
