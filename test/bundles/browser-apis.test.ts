@@ -15,6 +15,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     "without them the estimate stays",
   ],
   [/^\?\.addRoutes in site\/service-worker\//, "called with ?."],
+  [/resultingClientId in site\/service-worker\//, "without it, the missing manifest alone shows a removal"],
   [/^\?\.(getBattery|charging) in platform\/conditions/, "called with ?."],
   [/^\?\.(trustedTypes|createPolicy) in platform\/trusted-url/, "called with ?."],
   [/^\?\.(rangeStart|rangeEnd|audioTracks) in players\//, "members of hls.js's objects, not of the browser"],
