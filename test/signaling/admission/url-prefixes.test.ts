@@ -24,6 +24,9 @@ test("a prefix covers itself and what is below it, however either is spelled", (
     [`${SITE}/1.m3u8`, `${SITE}/1.m3u8?lang=de`],
     [`${SITE}/play.m3u8?id=1`, `${SITE}/play.m3u8?id=1`],
     ["HTTPS://CDN.example:443/Amélie 2/", `${SITE}/Am%c3%a9lie%202/master.m3u8`],
+    [SITE, `${SITE}/films/...And More/master.m3u8`],
+    [`${SITE}/... и другие/`, `${SITE}/... и другие/..1.m3u8`],
+    [`${SITE}/M%2AA%2AS%2AH/`, `${SITE}/M*A*S*H/master.m3u8`],
     [`${SITE}/a%2Fb/`, `${SITE}/a%2Fb/100%25.m3u8`],
   ] as const)
     assert.ok(covers(prefix, url), `${prefix} ${url}`);
@@ -47,6 +50,13 @@ test("a prefix covers no sibling, no other host and no other query", () => {
 test("no spelling of a parent folder or of a slash leads out of a prefix", () => {
   const exits = [
     "../2",
+    ".../2",
+    "..%20/2",
+    "..%09/2",
+    "..%3F",
+    "..%u22152",
+    "..%ef%bc%8f2",
+    "..%e0%80%af2",
     "%2e%2e/2",
     ".%2E/2",
     "..%2F2",

@@ -27,9 +27,12 @@ export function mayLeaveFolder(path: string): boolean {
     decoded = decoded.replace(new RegExp(ESCAPE, "gi"), (_, hex) =>
       String.fromCharCode(Number.parseInt(hex, 16)),
     );
-  return ESCAPE.test(decoded) || /[/\\]\.\.|[\0\xc0\xc1]/.test(decoded);
+  if (ESCAPE.test(decoded) || /[\0\xc0\xc1]/.test(decoded)) return true;
+  return PARENT.test(Buffer.from(decoded, "latin1").toString());
 }
 
+/** Servers drop all sorts of characters after `..`, or read them as a slash, but not a word: `...And More` is a name. */
+const PARENT = /[/\\]\.\.(?![. ]*[\p{L}\p{N}])/u;
 const ESCAPE = /%([0-9a-f]{2})/i;
 const MAX_DECODINGS = 3;
 

@@ -1,4 +1,4 @@
-import { covers } from "../../admission/url-prefixes.ts";
+import { covers, readPrefix } from "../../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { Folder } from "./origin-habits.ts";
@@ -16,9 +16,15 @@ export function isPage(mediaType = ""): boolean {
 /** Set if the owner has excluded one of these playlists or segments, which are canonical URLs. */
 export function exclusion(names: readonly string[], options: ManifestOptions): Failure | undefined {
   const { manifestExclude } = options;
-  const name = manifestExclude.length > 0 ? names.find((one) => covers(manifestExclude, one)) : undefined;
+  const name = manifestExclude.length > 0 ? names.find((one) => isListed(manifestExclude, one)) : undefined;
   if (name === undefined) return undefined;
   return failed("resource-excluded", `${withoutQuery(name)} is excluded by --manifest-exclude.`);
+}
+
+/** The owner may have percent-encoded a prefix in another way than the URL. */
+function isListed(written: readonly string[], name: string): boolean {
+  const prefixes = written.flatMap((prefix) => readPrefix(prefix) ?? []);
+  return covers(prefixes, name);
 }
 
 /** Why a response cannot be shared as the segment with this canonical URL. */
@@ -31,7 +37,7 @@ export function objection(
     folder.hasValidators && !hasValidator(validators) && mediaType !== "" && !MEDIA.test(mediaType);
   if (isPage(mediaType) || isOdd) return notMedia(name);
   // With tokens the owner has declared that a login only admits.
-  if (!privateBy || options.manifestRequireToken || covers(options.manifestSharePrivate, name))
+  if (!privateBy || options.manifestRequireToken || isListed(options.manifestSharePrivate, name))
     return undefined;
   return failed(
     "resource-private",
