@@ -1,6 +1,6 @@
 import { COMMANDS } from "#sdk/cli/command-line.ts";
 import { NOTES, OTHER_FLAGS } from "#signaling/config/command.ts";
-import { AS_FLAG } from "#signaling/config/option-names.ts";
+import { AS_FLAG, hasSecretFile } from "#signaling/config/option-names.ts";
 import { OPTION_NAMES, type OptionName, rowOf } from "#signaling/config/options.ts";
 import { amount, code, item, sentence } from "./markdown.ts";
 
@@ -59,7 +59,7 @@ function serverFlag(name: OptionName): string {
       ? amount(row.default, row.placeholder === "BYTES")
       : String(row.default ?? "");
   const names = [value ? `${code(flag)} (${value})` : code(`${flag} ${row.placeholder}`)];
-  if (row.kind === "secret") names.push(code(AS_FLAG.spell({ name, isFile: true })));
+  if (hasSecretFile(name)) names.push(code(AS_FLAG.spell({ name, isFile: true })));
   if (row.flag) names.push(`option ${code(name)}`);
   return item(names.join(", "), sentence(help));
 }

@@ -23,6 +23,8 @@ export interface SignalingServer {
   reloadPolicy(): Promise<boolean>;
   /** The same for `siteGroupsFile`. */
   reloadSiteGroups(): Promise<boolean>;
+  /** The same for `manifestCredentialsFile`. */
+  reloadCredentials(): Promise<boolean>;
   /**
    * Replaces the policies of all sites in this process, until `policyFile` changes or is reloaded.
    * @throws RivuletError `bad-option`, naming the field; nothing changes then.

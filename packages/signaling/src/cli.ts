@@ -51,6 +51,7 @@ function stopOnSignal(server: SignalingServer, { drainMs, closeTimeoutMs }: Sign
     server.reloadCertificate();
     void server.reloadPolicy();
     void server.reloadSiteGroups();
+    void server.reloadCredentials();
   });
 }
 

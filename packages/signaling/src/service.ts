@@ -96,10 +96,14 @@ export class Services {
   }
 
   /** With defaults for the members that no service provides. */
-  api(): Pick<SignalingServer, "reloadPolicy" | "reloadSiteGroups" | "setPolicies" | "policyOf" | "status"> {
+  api(): Pick<
+    SignalingServer,
+    "reloadPolicy" | "reloadSiteGroups" | "reloadCredentials" | "setPolicies" | "policyOf" | "status"
+  > {
     return {
       reloadPolicy: async () => false,
       reloadSiteGroups: async () => false,
+      reloadCredentials: async () => false,
       setPolicies: missing,
       policyOf: () => OPEN_POLICY,
       status: missing,

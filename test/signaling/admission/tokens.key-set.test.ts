@@ -5,7 +5,16 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { type CryptoKey, exportJWK, exportSPKI, generateKeyPair, type JWK, SignJWT } from "jose";
+import {
+  type CryptoKey,
+  exportJWK,
+  exportPKCS8,
+  exportSPKI,
+  generateKeyPair,
+  importPKCS8,
+  type JWK,
+  SignJWT,
+} from "jose";
 import { RivuletError } from "#sdk/protocol/signaling/index.ts";
 import { tokenVerifier } from "#signaling/admission/tokens.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -65,14 +74,20 @@ async function verifying(place: string, coolDownMs: number) {
 
 const NEVER_MS = 60 * 60 * 1000;
 
-test("tokens signed with each of the allowed algorithms are taken, and no others", async (t) => {
+test("tokens signed with each asymmetric algorithm are taken", async (t) => {
   const { state, url } = await keyServer(t);
-  const good = await Promise.all(["RS256", "PS256", "ES256", "EdDSA"].map((alg) => signer(alg, alg)));
-  const bad = await Promise.all(["RS512", "ES384"].map((alg) => signer(alg, alg)));
-  state.keys = [...good, ...bad].map(({ jwk }) => jwk);
+  const curves = await Promise.all(
+    ["ES256", "ES384", "ES512", "EdDSA", "Ed25519"].map((alg) => signer(alg, alg)),
+  );
+  // RSA keys are slow to generate.
+  const rsa = await signer("rsa", "RS256");
+  const pem = await exportPKCS8(rsa.privateKey);
+  const good = [...curves];
+  for (const alg of ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"])
+    good.push({ ...rsa, alg, privateKey: await importPKCS8(pem, alg), jwk: { ...rsa.jwk, alg } });
+  state.keys = good.map(({ jwk }) => jwk);
   const { codeOf } = await verifying(url, NEVER_MS);
   for (const each of good) assert.equal(await codeOf(await sign(each)), "granted", each.alg);
-  for (const each of bad) assert.equal(await codeOf(await sign(each)), "token-invalid", each.alg);
   assert.equal(state.asked, 1, "the keys are fetched once");
 });
 

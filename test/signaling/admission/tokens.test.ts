@@ -212,3 +212,34 @@ test("a token without a subject is one holder, however its signature is written"
   assert.equal(await holderOf(`${token} `), holder);
   assert.notEqual(await holderOf(await sign({ nonce: 1 })), holder);
 });
+
+async function outcomeOf(options: object, claims: object): Promise<string> {
+  const result = await (await verifier(options)).verify(await sign(claims));
+  return "refusal" in result ? `${result.refusal.code}: ${result.refusal.message}` : "granted";
+}
+
+test("with an issuer set, the tokens of other tenants are refused", async () => {
+  const tokenIssuer = "https://login.example/ours";
+  assert.equal(await outcomeOf({ tokenIssuer }, { iss: tokenIssuer }), "granted");
+  for (const iss of [undefined, "https://login.example/theirs", `${tokenIssuer}/`]) {
+    assert.match(await outcomeOf({ tokenIssuer }, { iss }), /^token-invalid.*"iss"/);
+    assert.equal(await outcomeOf({}, { iss }), "granted");
+  }
+});
+
+test("client_id stands for the audience only in a Cognito access token that has none", async () => {
+  const cognito = { aud: undefined, token_use: "access", client_id: "rivulet" };
+  for (const claims of [cognito, { aud: ["api", "rivulet"] }])
+    assert.equal(await outcomeOf({}, claims), "granted");
+  for (const change of [{ client_id: "other" }, { aud: "rivulet-2" }, { aud: [] }, { token_use: undefined }])
+    assert.match(await outcomeOf({}, { ...cognito, ...change }), /^token-invalid.*"aud"/);
+});
+
+test("where titles are required, a missing, misspelt or foreign claim admits nobody", async () => {
+  const options = { tokenRequireTitles: true };
+  const streams = ["https://cdn.example/1/"];
+  for (const claims of [{ streams }, { rivulet_streams: streams }, { contents: [CONTENT] }])
+    assert.equal(await outcomeOf(options, claims), "granted");
+  for (const claims of [{}, { stream: streams }, { streams: 3 }, { streams: [] }, { streams: ["news"] }])
+    assert.match(await outcomeOf(options, claims), /^token-invalid.*"streams"/);
+});

@@ -33,7 +33,7 @@ test("a configuration file is taken in every encoding that editors save as text"
   }
   assert.throws(
     () => saved(Buffer.from('{\n"tokenAudience": "Zürich"}', "latin1")),
-    complains(/^--config cannot be read: line 2 is not text in UTF-8; save the file as UTF-8\.$/),
+    complains(/^a\.json cannot be read: line 2 is not text in UTF-8; save the file as UTF-8\.$/),
   );
 });
 

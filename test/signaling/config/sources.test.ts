@@ -108,8 +108,8 @@ test("a bad file is named with the key, and never quoted", () => {
     ['{"maxRooms":"many"}', /^maxRooms in line 1 of a\.json must be an integer/],
     ['{"allowOrigins":"a.example"}', /^allowOrigins in line 1 of a\.json takes origins/],
     ['{"tlsCert":"c"}', /^tlsCert in line 1 of a\.json needs tlsKey in a\.json too\.$/],
-    ["[1]", /^a\.json does not hold a JSON object\.$/],
-    ["null", /^a\.json does not hold a JSON object\.$/],
+    ["[1]", /^a\.json must hold a JSON object such as/],
+    ["null", /^a\.json must hold a JSON object such as/],
     ['{"turnSecret":\n hunter2}', /^((?!hunter2).)*a\.json is not JSON((?!hunter2).)*$/],
     ['{"tokenSecret":"hunter2"}', /^((?!hunter2).)*tokenSecret in line 1 of a\.json takes((?!hunter2).)*$/],
   ];

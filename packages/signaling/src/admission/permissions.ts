@@ -73,9 +73,17 @@ export type TokenResult = { readonly permissions: Permissions } | { readonly ref
 const MAX_NAME_LENGTH = 255;
 const CONTENT = /^(?:[0-9a-f]{64}|[0-9a-f]{40})$/i;
 
+interface ClaimRules {
+  /** Names a holder that the token does not name. */
+  readonly hash: string;
+  /** How far the issuer's clock may be off. */
+  readonly toleranceMs: number;
+  /** The option `tokenRequireTitles`. */
+  readonly needsTitles?: boolean | undefined;
+}
+
 /**
- * Reads the claims of a token whose signature, audience and expiry were checked. `hash` names a holder that the token
- * does not name; `toleranceMs` is how far the issuer's clock may be off.
+ * Reads the claims of a token whose signature, audience and expiry were checked.
  *
  * Identity providers have a `role` of their own, so an unknown role is ignored. Unknown `contents` are refused:
  * ignored, they would allow everything. Names that begin with `rivulet_` are used by nobody else, and take
@@ -83,7 +91,7 @@ const CONTENT = /^(?:[0-9a-f]{64}|[0-9a-f]{40})$/i;
  */
 export function readClaims(
   claims: Readonly<Record<string, unknown>>,
-  { hash, toleranceMs }: { readonly hash: string; readonly toleranceMs: number },
+  { hash, toleranceMs, needsTitles }: ClaimRules,
 ): TokenResult {
   const { exp, sub, jti, role, rivulet_role: ownRole, rivulet_site_group: siteGroup } = claims;
   if (typeof exp !== "number") return invalid("exp", "must be a Unix time in seconds");
@@ -103,8 +111,16 @@ export function readClaims(
   }
   const streams = readStreams(claims);
   if (streams === "invalid")
-    return invalid("rivulet_streams", "must be a list of http(s) URL prefixes, without wildcards");
+    return invalid(
+      "rivulet_streams",
+      "must be a list of http(s) URL prefixes, without wildcards; write * as %2A",
+    );
   const ids = contents ?? (streams?.isOurs ? [] : undefined);
+  if (needsTitles && ids === undefined)
+    return invalid(
+      "streams",
+      `must list URL prefixes, or its "contents" content ids: this server requires one`,
+    );
   return {
     permissions: {
       // With the claim's name, as one holder's subject may be the same string as another one's token id.

@@ -8,6 +8,7 @@ import {
   customFetch,
   errors,
   type JWK,
+  type JWTPayload,
   type JWTVerifyGetKey,
   jwtVerify,
 } from "jose";
@@ -16,7 +17,8 @@ import { readSavedJson } from "../files/json.ts";
 import { EVERYTHING, readClaims, type TokenRefusal, type TokenResult } from "./permissions.ts";
 
 /** Without a secret and a key set, no token is needed. */
-type TokenOptions = Pick<SignalingOptions, "tokenSecret" | "tokenJwks" | "tokenAudience">;
+type TokenOptions = Pick<SignalingOptions, "tokenSecret" | "tokenJwks" | "tokenAudience"> &
+  Partial<Pick<SignalingOptions, "tokenIssuer" | "tokenRequireTitles">>;
 
 interface TokenContext {
   /** Milliseconds since the epoch. */
@@ -50,7 +52,12 @@ const CLOCK_TOLERANCE_MS = 5 * second;
 async function verify(
   token: string | undefined,
   keys: Keys,
-  { tokenAudience: audience, epochNow }: TokenOptions & TokenContext,
+  {
+    tokenAudience,
+    tokenIssuer: issuer,
+    tokenRequireTitles: needsTitles,
+    epochNow,
+  }: TokenOptions & TokenContext,
 ): Promise<TokenResult> {
   if (!token) return refused("token-missing", "This server requires a token: add ?token=… to its URL.");
   if (token.length > MAX_TOKEN_LENGTH)
@@ -60,18 +67,24 @@ async function verify(
   try {
     const { payload } = await jwtVerify(token, keys.keyOf, {
       algorithms: keys.algorithms,
-      audience,
+      ...(issuer !== undefined && { issuer }),
       requiredClaims: ["exp"],
       clockTolerance: CLOCK_TOLERANCE_MS / second,
       currentDate: new Date(epochNow()),
     });
+    if (!audiencesOf(payload).includes(tokenAudience)) return wrongClaim("aud");
     // Without the signature, which can be written in several ways: each of them would be another holder.
     const signed = token.slice(0, token.lastIndexOf("."));
     const hash = createHash("sha256").update(signed).digest("base64url");
-    return readClaims(payload, { hash, toleranceMs: CLOCK_TOLERANCE_MS });
+    return readClaims(payload, { hash, toleranceMs: CLOCK_TOLERANCE_MS, needsTitles });
   } catch (error) {
     return refusalOf(error, mayLackKeys);
   }
+}
+
+/** Amazon Cognito's access tokens have `client_id` in place of `aud`. In other tokens it names the sender. */
+function audiencesOf({ aud, client_id: client, token_use: use }: JWTPayload): unknown[] {
+  return aud === undefined && use === "access" ? [client] : [aud].flat();
 }
 
 /** The errors of `jose` that are about the token itself. All others are about the keys, and may pass. */
@@ -95,9 +108,7 @@ function refusalOf(error: unknown, mayLackKeys: boolean): TokenResult {
   if (!(error instanceof errors.JOSEError) || !TOKEN_FAULTS.has(error.code)) {
     return refused("token-unverifiable", "The JWKS for verifying tokens is unavailable; try again soon.");
   }
-  if (error instanceof errors.JWTClaimValidationFailed) {
-    return refused("token-invalid", `The token's "${error.claim}" claim is missing or has the wrong value.`);
-  }
+  if (error instanceof errors.JWTClaimValidationFailed) return wrongClaim(error.claim);
   if (error instanceof errors.JWKSMultipleMatchingKeys) {
     return refused("token-invalid", "Several keys match the token; set kid in its header.");
   }
@@ -105,6 +116,10 @@ function refusalOf(error: unknown, mayLackKeys: boolean): TokenResult {
     "token-invalid",
     "The token is malformed, or not signed with an accepted key and algorithm.",
   );
+}
+
+function wrongClaim(claim: string): TokenResult {
+  return refused("token-invalid", `The token's "${claim}" claim is missing or has the wrong value.`);
 }
 
 function refused(code: TokenRefusal["code"], message: string): TokenResult {
@@ -120,7 +135,11 @@ interface Keys {
 }
 
 /** Never `none`, and never HS256: its secret would be the public key, with which anybody could sign. */
-const KEY_SET_ALGORITHMS = ["RS256", "PS256", "ES256", "EdDSA", "Ed25519"];
+const KEY_SET_ALGORITHMS = [
+  ...[256, 384, 512].flatMap((bits) => [`RS${bits}`, `PS${bits}`, `ES${bits}`]),
+  "EdDSA",
+  "Ed25519",
+];
 
 /** Undefined when tokens are not verified. */
 async function openKeys(

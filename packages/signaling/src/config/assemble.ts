@@ -53,6 +53,9 @@ export function assemble(sources: readonly (readonly Setting[])[]): SignalingOpt
   return options;
 }
 
+/** Each of the 256 folders of the hash store takes a block of 4 KiB, and needs another for a file. */
+const MIN_STORE_BYTES = 256 * 2 * 4096;
+
 /** Checks what depends on several options. */
 function checkCombination(options: SignalingOptions, settings: ReadonlyMap<OptionName, Setting>): void {
   const label = (name: OptionName) => settings.get(name)?.label ?? name;
@@ -61,24 +64,32 @@ function checkCombination(options: SignalingOptions, settings: ReadonlyMap<Optio
     const missing = (settings.get(name)?.spelling ?? AS_KEY).spell({ name: other });
     throw badOption(`${label(name)} needs ${missing} too${why}.`);
   };
+  const excludes = (name: OptionName, other: OptionName) => {
+    if (isSet(options[name]) && isSet(options[other]))
+      throw badOption(`${label(name)} and ${label(other)} are mutually exclusive: set only one.`);
+  };
   needs("tlsCert", "tlsKey", "");
   needs("tlsKey", "tlsCert", "");
   if (!isSet(options.stunAltPort)) needs("stunListen", "stunPort", "");
   needs("turnUrls", "turnSecret", ", to generate credentials");
   needs("redisSentinelUrl", "redisUrl", ", with the primary's name as its host");
   needs("regionHeader", "trustProxy", ": the header is accepted only from a trusted proxy");
-  needs("manifestCredentials", "manifestRequireToken", ": the hashes of private files would be public");
-  if (!isSet(options.tokenJwks))
-    needs("manifestRequireToken", "tokenSecret", ", or a JWKS, to verify tokens");
-  for (const origin of readOriginCredentials(options.manifestCredentials ?? "")?.keys() ?? [])
-    if (!servedOrigins(options).includes(origin))
-      throw badOption(
-        `${label("manifestCredentials")} names ${origin}, which is not in ${label("origins")}.`,
-      );
-  if (isSet(options.tokenSecret) && isSet(options.tokenJwks)) {
-    const names = `${label("tokenSecret")} and ${label("tokenJwks")}`;
-    throw badOption(`${names} are mutually exclusive: set only one.`);
+  for (const name of ["manifestCredentials", "manifestCredentialsFile"] as const) {
+    needs(name, "manifestRequireToken", ": the hashes of private files would be public");
+    if (!isSet(options.originMap)) needs(name, "origins", "");
   }
+  for (const name of ["manifestRequireToken", "tokenIssuer", "tokenRequireTitles"] as const)
+    if (!isSet(options.tokenJwks)) needs(name, "tokenSecret", ", or a JWKS, to verify tokens");
+  excludes("tokenSecret", "tokenJwks");
+  excludes("manifestCredentials", "manifestCredentialsFile");
+  const { manifestCredentials = "{}", manifestStoreBytes } = options;
+  readOriginCredentials(
+    Buffer.from(manifestCredentials),
+    label("manifestCredentials"),
+    servedOrigins(options),
+  );
+  if (manifestStoreBytes > 0 && manifestStoreBytes < MIN_STORE_BYTES)
+    throw badOption(`${label("manifestStoreBytes")} must be 0, or at least ${MIN_STORE_BYTES} bytes.`);
   if (Math.max(options.stunUrls.length, options.turnUrls.length) > MAX_ICE_SERVERS)
     throw badOption(`Clients accept at most ${MAX_ICE_SERVERS} STUN and as many TURN URLs.`);
   if (options.trustProxy.length > 1 && options.trustProxy.some((entry) => /^\d+$/.test(entry)))

@@ -1,5 +1,5 @@
 import { assemble } from "./assemble.ts";
-import { AS_FLAG } from "./option-names.ts";
+import { AS_FLAG, hasSecretFile } from "./option-names.ts";
 import { OPTION_NAMES, type OptionName, rowOf, type SignalingOptions } from "./options.ts";
 import {
   CONFIG_FLAG,
@@ -99,7 +99,7 @@ function flagsOf(name: OptionName): FlagHelp[] {
     return [row.default ? [flag.replace("--", "--no-"), `do not ${row.help}`] : [flag, row.help]];
   const value = Array.isArray(row.default) ? row.default.join(", ") : (row.default ?? "");
   const own: FlagHelp = [`${flag} ${row.placeholder}`, value === "" ? row.help : `${row.help} (${value})`];
-  if (row.kind !== "secret") return [own];
+  if (!hasSecretFile(name)) return [own];
   const file = { name, isFile: true };
   return [own, [`${AS_FLAG.spell(file)} ${placeholderOf(file)}`, "the same, read from a file"]];
 }

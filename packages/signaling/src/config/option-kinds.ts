@@ -102,7 +102,8 @@ const MAX_SHOWN_CHARACTERS = 80;
 /** A value in a message: printable and on one line. */
 export function shown(value: unknown): string {
   const text = typeof value === "object" ? (JSON.stringify(value) ?? "") : String(value);
-  const line = withoutLogin(text).replace(/[^\x20-\x7e]+/g, "?");
+  // An object in the wrong place may be the origin credentials.
+  const line = withoutLogin(text.replace(/\{\s*".*/s, "{...}")).replace(/[^\x20-\x7e]+/g, "?");
   if (line === "") return "nothing";
   return line.length > MAX_SHOWN_CHARACTERS ? `${line.slice(0, MAX_SHOWN_CHARACTERS)}…` : line;
 }

@@ -54,8 +54,13 @@ export const AS_VARIABLE: Spelling = {
 /** Everything that a source can set. */
 export function targets(): Target[] {
   return OPTION_NAMES.flatMap((name) =>
-    rowOf(name).kind === "secret" ? [{ name }, { name, isFile: true }] : [{ name }],
+    hasSecretFile(name) ? [{ name }, { name, isFile: true }] : [{ name }],
   );
+}
+
+/** Whether the command reads this option from a file. A file that the server watches is an option of its own. */
+export function hasSecretFile(name: OptionName): boolean {
+  return rowOf(name).kind === "secret" && !OPTION_NAMES.some((other) => other === `${name}File`);
 }
 
 interface NameContext {

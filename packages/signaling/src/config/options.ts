@@ -23,7 +23,6 @@ import {
   turnUrl,
   webOrigin,
 } from "./option-kinds.ts";
-import { readOriginCredentials } from "./origin-credentials.ts";
 import { originMapping, urlPrefix } from "./origin-mapping.ts";
 import { pageOrigin } from "./page-origin.ts";
 import { plainPath } from "./request-target.ts";
@@ -136,14 +135,29 @@ const OPTION_TABLE = {
     placeholder: "FILE|URL",
     help: "JWKS that verifies access tokens, as a file or an https URL; makes tokens mandatory",
   },
-  /** The `aud` that a token must have. */
+  /** The `aud` that a token must have, or the `client_id` of an Amazon Cognito access token without one. */
   tokenAudience: {
     kind: "text",
     default: "rivulet",
     read: nonEmpty,
     takes: "the value of the aud claim",
     placeholder: "TEXT",
-    help: "required aud claim",
+    help: "required aud claim, or Amazon Cognito's client_id",
+  },
+  /** The `iss` that a token must have. Set it where the tenants of an identity provider share its keys. */
+  tokenIssuer: {
+    kind: "text",
+    default: undefined,
+    read: nonEmpty,
+    takes: "the value of the iss claim",
+    placeholder: "TEXT",
+    help: "required iss claim; unset: any",
+  },
+  /** Whether a token must list its titles in `streams` or `contents`. Otherwise one with neither allows all. */
+  tokenRequireTitles: {
+    kind: "boolean",
+    default: false,
+    help: "refuse tokens without a streams or contents claim, which would allow every title",
   },
   /** Open WebSocket connections of one token holder. */
   maxConnectionsPerToken: { ...count, default: 10, help: "open connections per token holder" },
@@ -455,10 +469,16 @@ const OPTION_TABLE = {
   /** The service's own request headers for each origin, as JSON: `{"https://cdn.example":{"Authorization":"Bearer …"}}`. */
   manifestCredentials: {
     ...secret,
-    read: (text: string) => readOriginCredentials(text) && text,
+    read: nonEmpty,
     takes: 'JSON such as {"https://cdn.example":{"Authorization":"Bearer TOKEN"}}',
     placeholder: "JSON",
     help: "request headers with which the service logs in to each origin",
+  },
+  /** JSON file in place of `manifestCredentials`. Reloaded when it changes. */
+  manifestCredentialsFile: {
+    ...jsonFile,
+    read: matching(/^[^{]/),
+    help: "JSON file with those headers; reloaded when it changes",
   },
   /** URLs in one request. */
   manifestMaxUrls: { ...count, default: 100, max: 1_000, help: "URLs per request" },
@@ -537,7 +557,12 @@ const OPTION_TABLE = {
     help: "folder for the hashes of segments; unset: in the user's cache folder",
   },
   /** Bytes of disk for `manifestStore`; the least recently used hashes go first. With 0 nothing is stored. */
-  manifestStoreBytes: { ...size, default: 512 * MIB, min: 0, help: "size of that folder; 0: store nothing" },
+  manifestStoreBytes: {
+    ...size,
+    default: 512 * MIB,
+    min: 0,
+    help: "size of that folder, at least 2 MiB; 0: store nothing",
+  },
   /** Concurrent downloads from each origin. */
   manifestConcurrentFetches: {
     ...count,

@@ -1,29 +1,49 @@
-import { validateHeaderName, validateHeaderValue } from "node:http";
-import { ifValid, invalid } from "../json/read.ts";
-import { originText } from "./option-kinds.ts";
+import { headerName, originText } from "./option-kinds.ts";
+import { badOption } from "./option-names.ts";
+import { byName, isObject, membersOfFile, type Written } from "./written.ts";
 
 /** The request headers for each origin, with their names in lower case. */
 export type OriginCredentials = ReadonlyMap<string, Readonly<Record<string, string>>>;
 
-/** Reads `{"https://cdn.example": {"Authorization": "Bearer …"}}`. Undefined for anything else: errors would quote it. */
-export function readOriginCredentials(text: string): OriginCredentials | undefined {
-  return ifValid(() => {
-    const credentials = new Map<string, Record<string, string>>();
-    // An origin with a path would suggest that the headers are sent only there.
-    for (const [origin, headers] of entriesOf(JSON.parse(text)))
-      credentials.set(originText(origin) ?? invalid(), Object.fromEntries(entriesOf(headers).map(headerOf)));
-    return credentials.size > 0 ? credentials : undefined;
+const HEADERS = `{ "Authorization": "Bearer TOKEN" }`;
+const EXAMPLE = `{ "https://cdn.example": ${HEADERS} }`;
+/** RFC 9110 §5.5. */
+const HEADER_VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
+
+/**
+ * @param source The file's path, or the option that has the JSON.
+ * @throws RivuletError `bad-option`, naming the line. It quotes no value and no invalid key: either may be the secret.
+ */
+export function readOriginCredentials(
+  bytes: Uint8Array,
+  source: string,
+  served: readonly string[],
+): OriginCredentials {
+  const entries = byName(membersOfFile(bytes, source, EXAMPLE), (entry) => originNamed(entry, served));
+  return new Map([...entries].map(([origin, entry]) => [origin, readHeaders(entry)]));
+}
+
+function originNamed({ name, where }: Written, served: readonly string[]): string {
+  const origin = originText(name);
+  // A path would suggest that the headers are sent only there.
+  if (origin === undefined)
+    throw badOption(`The key ${where} must be an origin without a path or a login, as in ${EXAMPLE}.`);
+  if (!served.includes(origin))
+    throw badOption(`${origin} ${where} is not an origin of the manifest service; add it to --origins.`);
+  return origin;
+}
+
+function readHeaders(entry: Written): Record<string, string> {
+  if (!isObject(entry.value)) throw badOption(`The origin ${entry.where} takes headers such as ${HEADERS}.`);
+  const headers = [...byName(entry.members(), headerNamed)].map(([name, { value, where }]) => {
+    if (typeof value === "string" && HEADER_VALUE.test(value)) return [name, value];
+    throw badOption(`The header's value ${where} must be a string of printable ASCII, without a line break.`);
   });
+  return Object.fromEntries(headers);
 }
 
-function entriesOf(value: unknown): [string, unknown][] {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) throw new TypeError("No object.");
-  return Object.entries(value);
-}
-
-function headerOf([name, value]: [string, unknown]): [string, string] {
-  if (typeof value !== "string") throw new TypeError("No string.");
-  validateHeaderName(name);
-  validateHeaderValue(name, value);
-  return [name.toLowerCase(), value];
+function headerNamed({ name, where }: Written): string {
+  const header = headerName(name.trim());
+  if (header === undefined) throw badOption(`The key ${where} must be a header's name, as in ${HEADERS}.`);
+  return header;
 }

@@ -1,6 +1,5 @@
 import { parseArgs } from "node:util";
 import { savedText } from "@rivulet/sdk/protocol";
-import { readSavedJson, type SavedJson } from "../files/json.ts";
 import { ensure } from "../maps.ts";
 import type { Setting } from "./assemble.ts";
 import { withoutLogin } from "./option-kinds.ts";
@@ -18,6 +17,7 @@ import {
   VARIABLE_PREFIX,
 } from "./option-names.ts";
 import { type OptionName, rowOf } from "./options.ts";
+import { isObject, membersOfFile, readable } from "./written.ts";
 
 /** A setting as its source has it: with `isFile`, the value is the path of the file that holds the secret. */
 type WrittenSetting = Setting & Target;
@@ -181,9 +181,6 @@ function isServiceLink(variable: string, text: string | undefined): boolean {
 /** What `--print-config` prints in place of a secret. */
 export const HIDDEN_SECRET = "(secret)";
 
-/** Keys that editors and people use for comments, as JSON has none. */
-export const COMMENT_KEY = /^(\/\/|#|\$schema$|[$_]comment)/i;
-
 /** Reads a whole file; throws what the file system throws. */
 export type ReadFile = (path: string) => Uint8Array;
 
@@ -194,28 +191,16 @@ export type ReadFile = (path: string) => Uint8Array;
  */
 export function readConfigFile(path: string, label: string, readFile: ReadFile): WrittenSetting[] {
   const spelling: Spelling = { ...AS_FILE_KEY, spell: (target) => `${AS_KEY.spell(target)} in ${path}` };
-  const text = readable(label, () => savedText(readFile(path)));
-  const members = parseMembers(text, path);
-  if (!members) throw badOption(`${path} does not hold a JSON object.`);
+  const bytes = readable(label, () => readFile(path));
+  const members = membersOfFile(bytes, path, `{ "port": 8787 }`);
   // Of two members with one name the last counts, as everywhere in JSON.
   const lasting = new Map(members.map((member) => [member.name, member]));
-  return [...lasting.values()].flatMap(({ name: key, value, line }): WrittenSetting[] => {
-    if (COMMENT_KEY.test(key)) return [];
-    const where = `in line ${line} of ${path}`;
+  return [...lasting.values()].map(({ name: key, value, where }): WrittenSetting => {
     const target = targetOf(key, AS_FILE_KEY, { where: `, ${where}` });
     const written = { ...target, label: `${key} ${where}`, spelling, value };
     checkFileText(written);
-    return [target.isFile ? written : { ...written, value: fromJson(target.name, value) }];
+    return target.isFile ? written : { ...written, value: fromJson(target.name, value) };
   });
-}
-
-/** The members of the object in a JSON file; undefined for another value. @throws RivuletError `bad-option` */
-export function parseMembers(text: string, path: string): SavedJson["members"] {
-  try {
-    return readSavedJson(text).members;
-  } catch (error) {
-    throw error instanceof SyntaxError ? badOption(`${path} is not JSON ${error.message}.`) : error;
-  }
 }
 
 /** Refuses strings that are valid but cannot be meant. */
@@ -260,15 +245,6 @@ function readSecret({ name, label, spelling }: Setting, path: string, readFile: 
     );
   // Editors end a file with a line feed. Spaces before it may belong to the secret.
   return text.replace(/[\r\n]\s*$/, "");
-}
-
-export function readable<Value>(label: string, read: () => Value): Value {
-  try {
-    return read();
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    throw badOption(`${label} cannot be read: ${withoutLogin(why)}.`, { cause });
-  }
 }
 
 /**
@@ -318,6 +294,7 @@ function unquoted(text: string): string {
 /** Turns a value of a JSON file into the option's type: a string means the same there as on a command line. */
 function fromJson(name: OptionName, value: unknown): unknown {
   const { kind } = rowOf(name);
+  if (name === "manifestCredentials" && isObject(value)) return JSON.stringify(value);
   if (kind === "secret") return value;
   if (kind === "text" || kind === "path") return typeof value === "string" ? value.trim() : value;
   const texts = Array.isArray(value) && kind === "list" ? value : [value];

@@ -82,7 +82,7 @@ export class WatchedFile {
         }
       } catch (error) {
         const problem = error instanceof Error ? error.message : String(error);
-        const text = `The ${subject} file cannot be used; the previous ${subject} stays in force.`;
+        const text = `The ${subject} file cannot be used; the previous version stays in force.`;
         if (problem !== this.#problem) logger.error({ problem }, text);
         this.#problem = problem;
       }

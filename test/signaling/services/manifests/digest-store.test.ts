@@ -63,7 +63,7 @@ test("a file that is truncated, damaged or another digest's counts as missing", 
 
 test("the store stays within its size: the least recently used go, and a crash's leftovers, but no foreign file", async (t) => {
   const folder = storeFolder(t);
-  const store = open(folder, 256 * 4 * 4096);
+  const store = open(folder, 256 * (1 + 4) * 4096);
   const put = async (n: number) => {
     store.put(idOf(n), digest(n));
     await store.flush();

@@ -161,12 +161,17 @@ test("the server refuses credentials without the guard, the guard without tokens
     [{ ...valid, tokenSecret: undefined }, /manifestRequireToken needs tokenSecret/],
     [
       given({ "https://other.example": { "X-Key": "hidden" } }),
-      /names https:\/\/other.example, which is not in origins/,
+      /other.example in line 1 .* add it to --origins/,
     ],
-    [given({ "https://cdn.example/films": { "X-Key": "hidden" } }), /takes JSON/],
-    [given({ "https://cdn.example": { "X-Key": "hidden\n" } }), /takes JSON/],
-    [given({ "https://cdn.example": "hidden" }), /takes JSON/],
-    [{ ...valid, manifestCredentials: "hidden" }, /takes JSON/],
+    [given({ "https://cdn.example/films": { "X-Key": "hidden" } }), /without a path/],
+    [given({ "https://cdn.example": { "X-Key": "hidden\n" } }), /without a line break/],
+    [given({ "https://cdn.example": "hidden" }), /takes headers/],
+    [{ ...valid, manifestCredentials: "hidden" }, /is not JSON in line 1/],
+    [given({ "https://me:hidden@cdn.example": {} }), /without a path or a login/],
+    [given({ "https://cdn.example": { "X-Key: hidden": "" } }), /must be a header's name/],
+    [{ ...valid, manifestCredentialsFile: "a.json" }, /mutually exclusive/],
+    [{ manifestCredentialsFile: valid.manifestCredentials }, /takes the path/],
+    [{ origins, manifestCredentialsFile: "a.json" }, /needs manifestRequireToken/],
   ] as const) {
     assert.throws(() => signalingOptions(options), { code: "bad-option", message });
     assert.throws(() => signalingOptions(options), { message: /^(?!.*hidden)/ });

@@ -5,6 +5,7 @@ import type { OriginMapping } from "../../config/origin-mapping.ts";
 import { AllowedOrigins } from "./allowed-origins.ts";
 import { Caches } from "./cache.ts";
 import type { Clock } from "./clock.ts";
+import type { Credentials } from "./credentials.ts";
 import { DigestCache } from "./digest-cache.ts";
 import { DigestSource } from "./digest-source.ts";
 import { DigestStore } from "./digest-store.ts";
@@ -35,6 +36,7 @@ export interface AssemblyParts {
   readonly clock: Clock;
   readonly scaleOf?: LimitScale;
   readonly resolve?: Resolve;
+  readonly credentials?: Credentials;
   /** For the option `manifestRequireToken`. */
   readonly tokens?: TokenVerifier;
 }
@@ -50,7 +52,7 @@ export function assemble(given: AssemblyParts) {
   const store =
     folder !== undefined && maxBytes > 0 ? new DigestStore({ folder, maxBytes, warn }) : undefined;
   const problems = new Problems(warn, clock, canonical);
-  const client = new OriginClient({ options, origins, resolve });
+  const client = new OriginClient({ options, origins, resolve, credentials: given.credentials });
   const fetcher = new OriginFetcher({ client, clock, options, scaleOf });
   const parts = { ...given, canonical, origins, problems, fetcher, store, caches: new Caches() };
   const ofManifests = options.manifestCacheBytes / 4;

@@ -88,7 +88,8 @@ export class DigestStore {
 
   async #write(id: string, text: string): Promise<void> {
     const folder = this.#folderOf(id);
-    const budget = this.#parts.maxBytes / FOLDERS;
+    // The folder itself takes a block.
+    const budget = this.#parts.maxBytes / FOLDERS - BLOCK_BYTES;
     const bytes = allocated(Buffer.byteLength(text));
     if (bytes > budget) return;
     // Whoever can write here can forge hashes.

@@ -2,10 +2,10 @@ import { Agent, type ClientRequest, type IncomingMessage, request as requestHttp
 import { request as requestHttps, Agent as SecureAgent } from "node:https";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../../config/options.ts";
-import { type OriginCredentials, readOriginCredentials } from "../../config/origin-credentials.ts";
 import { ensure } from "../../maps.ts";
 import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
 import type { Session } from "./caller.ts";
+import type { Credentials } from "./credentials.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { ByteRange } from "./presentation.ts";
 import { withoutQuery } from "./problems.ts";
@@ -62,17 +62,22 @@ export class OriginClient {
   readonly #origins: AllowedOrigins;
   readonly #resolve: Resolve;
   readonly #agents = new Map<string, Agent>();
-  readonly #credentials: OriginCredentials | undefined;
+  readonly #credentials: Credentials | undefined;
   readonly #running = new Set<AbortController>();
   #isClosed = false;
   #fetches = 0;
   #bytes = 0;
 
-  constructor(parts: { options: ManifestOptions; origins: AllowedOrigins; resolve: Resolve }) {
+  constructor(parts: {
+    options: ManifestOptions;
+    origins: AllowedOrigins;
+    resolve: Resolve;
+    credentials?: Credentials | undefined;
+  }) {
     const { options, origins, resolve } = parts;
     this.#options = options;
     this.#origins = origins;
-    this.#credentials = readOriginCredentials(options.manifestCredentials ?? "");
+    this.#credentials = parts.credentials;
     this.#resolve = resolve;
   }
 

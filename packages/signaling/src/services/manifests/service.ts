@@ -13,6 +13,7 @@ import { type Assembly, type AssemblyParts, assemble } from "./assembly.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
 import { type Caller, Session } from "./caller.ts";
 import { type Clock, nodeClock, within } from "./clock.ts";
+import { Credentials } from "./credentials.ts";
 import { defaultStoreFolder } from "./digest-store.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
@@ -54,7 +55,8 @@ const SEGMENTS_PATH = "/segments";
 const FILES_PER_REQUEST = 128;
 
 /** Without origins the service does nothing. */
-export async function openManifests({ options, runtime, tokens, scaleOf }: ServiceContext): Promise<Service> {
+export async function openManifests(context: ServiceContext): Promise<Service> {
+  const { options, runtime, tokens, scaleOf, services } = context;
   const { origins, originMap, allowOrigins: pageOrigins } = options;
   if (origins.length + originMap.length === 0) return {};
   const warn = (line: string) => runtime.logger.warn({}, line);
@@ -64,7 +66,8 @@ export async function openManifests({ options, runtime, tokens, scaleOf }: Servi
       "--origins, --manifest-exclude, --manifest-ignore-query and --manifest-ignore-path are too long to be sent to pages, " +
         "so players do not find the manifest service by themselves. Shorten these lists.",
     );
-  const sources = { origins, originMap, storeFolder: defaultStoreFolder(process) };
+  const credentials = services.add(new Credentials(context));
+  const sources = { origins, originMap, credentials, storeFolder: defaultStoreFolder(process) };
   return ManifestService.open({ ...sources, pageOrigins, options, warn, tokens, scaleOf, info });
 }
 

@@ -4,7 +4,7 @@ import { shown } from "../../config/option-kinds.ts";
 import { badOption } from "../../config/option-names.ts";
 import { pageOrigin } from "../../config/page-origin.ts";
 import { SWITCH_WORDS } from "../../config/sources.ts";
-import { byName, isAlike, isObject, membersOfFile, type Written } from "../../reloading/written.ts";
+import { byName, isAlike, isObject, membersOfFile, numberOf, type Written } from "../../config/written.ts";
 import { ALL_SITES, type PolicyFields } from "./policy-table.ts";
 
 const EXAMPLE = `{ "*": { "mode": "off" } }`;
@@ -75,7 +75,7 @@ const FIELDS: { readonly [Name in keyof PolicyFields]: Field<PolicyFields[Name]>
   },
   minViewers: {
     read: (value) => {
-      const count = numberOf(value, /^(\d+)$/);
+      const count = numberOf(value);
       return Number.isSafeInteger(count) && count >= 0 ? count : undefined;
     },
     takes: "an integer, 0 or more",
@@ -107,10 +107,4 @@ function fieldNamed({ name, where }: Written): keyof PolicyFields {
 
 function fieldOf(name: string): keyof PolicyFields | undefined {
   return FIELD_NAMES.find((known) => isAlike(known, name));
-}
-
-/** NaN for anything but a number, or a string in which `written` finds one. */
-function numberOf(value: unknown, written: RegExp): number {
-  if (typeof value === "number") return value;
-  return typeof value === "string" ? Number(written.exec(value.trim())?.[1]) : Number.NaN;
 }

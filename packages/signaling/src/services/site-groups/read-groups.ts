@@ -2,7 +2,7 @@ import { meantName } from "@rivulet/sdk/protocol";
 import { GROUP_NAME_RULE, isGroupName } from "../../admission/group-name.ts";
 import { shown } from "../../config/option-kinds.ts";
 import { badOption } from "../../config/option-names.ts";
-import { byName, isAlike, isObject, membersOfFile, type Written } from "../../reloading/written.ts";
+import { byName, isAlike, isObject, membersOfFile, numberOf, type Written } from "../../config/written.ts";
 import { bitsOf, GROUP_DEFAULTS, GROUP_MODES, type Network, type SiteGroup } from "./group-table.ts";
 
 const EXAMPLE = `{ "berlin": { "networks": ["203.0.113.0/24"] } }`;
@@ -65,9 +65,10 @@ function readGroup({ name, value, where, members }: Written, owners: Map<Network
       GROUP_MODES.find((mode) => typeof text === "string" && isAlike(mode, text)),
     ),
     downloadFrom: read("downloadFrom", "a group's name", (text) => (isGroupName(text) ? text : undefined)),
-    maxViewersPerAddress: read("maxViewersPerAddress", "an integer, 1 or more", (count) =>
-      typeof count === "number" && Number.isSafeInteger(count) && count > 0 ? count : undefined,
-    ),
+    maxViewersPerAddress: read("maxViewersPerAddress", "an integer, 1 or more", (written) => {
+      const count = numberOf(written);
+      return Number.isSafeInteger(count) && count > 0 ? count : undefined;
+    }),
   };
 }
 
