@@ -73,7 +73,7 @@ function banner(site: Site, { viewers, originMbit }: DemoOptions): void {
   if (site.channel) terminal.line(dim(`  Live       ${channelText(site.channel)}`));
   if (viewers > 0) return;
   terminal.line();
-  terminal.line("  Then open it in a second window, or press “Open another viewer” in the page.");
+  terminal.line("  Choose Video, then press “Open another viewer” in its panel.");
   terminal.line(dim("  Or use headless viewers: npm start -- --viewers 3       Stop: Ctrl-C"));
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { accountOf } from "#demo/server/origin-account.ts";
-import { type DemoStage, openDemo } from "../../demo/support/demo-stage.ts";
+import { DemoPage, type DemoStage, openDemo } from "../../demo/support/demo-stage.ts";
 import { fullTest } from "../../support/full.ts";
 
 let demo: DemoStage;
@@ -60,6 +60,23 @@ describe("the demo's video page", () => {
     );
     assert.deepEqual(viewer.errors, []);
     await viewer.context.close();
+  });
+
+  fullTest("shares with the viewer that the banner's steps open in the same browser", async (t) => {
+    const first = await demo.open("/");
+    await first.page.goto(demo.site.url);
+    await Promise.all([first.page.waitForNavigation(), first.page.click("nav a::-p-text(Video)")]);
+    await first.complete();
+    await first.page.click("button::-p-text(Open another viewer)");
+    const opened = await first.context.waitForTarget((target) => /viewer-.*\.html/.test(target.url()));
+    const second = new DemoPage(await opened.asPage(), first.context, []);
+    await second.complete();
+    const bytes = await second.until(
+      () => second.peerBytes(),
+      (bytes) => bytes > 0,
+    );
+    t.diagnostic(`${bytes} bytes from the peer: ${(await second.segments()).join("; ")}`);
+    await first.context.close();
   });
 
   // What tabs share is tested in tabs.test.ts; this is how the page says it.
