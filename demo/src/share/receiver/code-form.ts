@@ -3,7 +3,7 @@ import { troubleOf } from "../parts/trouble-words.ts";
 import { loadSettings } from "../settings.ts";
 import type { Sharing } from "../sharing.ts";
 
-/** Where a receiver types a short code. */
+/** Where a receiver types a short code, or pastes a message with a code or a link. */
 export function codeForm(sharing: Sharing): HTMLElement {
   const input = html("input", {
     type: "text",
@@ -47,8 +47,7 @@ export function codeForm(sharing: Sharing): HTMLElement {
     complain("");
     setBusy(true);
     try {
-      const isLink = /^\s*https?:/i.test(input.value);
-      const link = isLink ? input.value : await sharing.redeemCode(input.value, await loadSettings());
+      const link = await linkFor(input.value, sharing);
       // Only the token: the sender chose the rest, which may lead to any site.
       location.hash = sharing.readShareLink(link).token;
     } catch (error) {
@@ -58,4 +57,16 @@ export function codeForm(sharing: Sharing): HTMLElement {
     }
   });
   return form;
+}
+
+async function linkFor(text: string, sharing: Sharing): Promise<string> {
+  try {
+    sharing.readShareLink(text);
+    return text;
+  } catch (linkError) {
+    const resemblesLink = /^\s*https?:\S*\s*$|#E|[\w-]{30}/.test(text);
+    return sharing.redeemCode(text, await loadSettings()).catch((error: { code?: string }) => {
+      throw error.code === "bad-code" && resemblesLink ? linkError : error;
+    });
+  }
 }

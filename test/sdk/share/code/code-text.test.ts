@@ -50,6 +50,7 @@ test("case, blanks and punctuation do not matter", () => {
 test("a word that is not in the list is named with the nearest one", () => {
   const hints = {
     "412 amber tigre": '"tigre" is not a code word. Did you mean "tiger"?',
+    "Code: 412-ambr-tiger, see you at 5": '"ambr" is not a code word. Did you mean "amber"?',
     "412 ambr tiger": '"ambr" is not a code word. Did you mean "amber"?',
     "412 amber tigers": '"tigers" is not a code word. Did you mean "tiger"?',
     "412 qqqqqq tiger": '"qqqqqq" is not a code word. Ask the sender to spell it.',
@@ -65,7 +66,8 @@ test("anything but a number and two words is refused with an example", () => {
     "412 amber",
     "amber tiger",
     "0 amber tiger",
-    "4 12 amber tiger",
+    "four hundred and two amber tiger",
+    "rivulet get 412-amber --signal wss://signal.example",
     "412 amber tiger zebra",
   ];
   for (const text of [...wrong, `${"9".repeat(12)} amber tiger`, "1 ".repeat(9999), undefined as never])
@@ -76,4 +78,41 @@ test("a damaged code is told from a damaged link", () => {
   for (const text of ["412", "412 ambr tigr", "amber-tiger"]) assert.ok(resemblesCode(text), text);
   for (const text of ["", "EAbCd12", "10.0.0.1/share#EAb", "https://tiger.example/"])
     assert.ok(!resemblesCode(text), text);
+});
+
+test("a dictated number is understood in any grouping and script", () => {
+  const scripts = ["arab", "arabext", "deva", "thai", "adlm"].map((name) =>
+    (412).toLocaleString(`en-u-nu-${name}`),
+  );
+  for (const number of [
+    "4 1 2",
+    "4-1-2",
+    "4 12",
+    "4, 1, 2,",
+    "4/1/2",
+    "Four one two,",
+    "412 dash",
+    ...scripts,
+  ])
+    assert.equal(readShareCode(`${number} amber tiger`), "412-amber-tiger", number);
+});
+
+test("the one code in a pasted message is found", () => {
+  const pasted = [
+    "Code: 412-amber-tiger",
+    "npx rivulet get 412-amber-tiger --signal 'ws://[::1]:8080/'",
+    "rivulet get 412-amber-tiger —signal wss://signal.example",
+    "Ann 12:30 412 amber tiger, thanks",
+    "try #2, 412-amber-tiger",
+    "https://share.example/2 412 amber tiger",
+    "Code: 412-amber-tiger\nIt works once, within 10 minutes. The receiver runs:\n  rivulet get 412-amber-tiger",
+  ];
+  for (const text of pasted) {
+    assert.equal(readShareCode(text), "412-amber-tiger", text);
+    assert.ok(resemblesCode(text), text);
+  }
+  assert.throws(() => readShareCode("412-amber-tiger or 7-zebra-acid"), {
+    code: "bad-code",
+    message: /several codes/,
+  });
 });
