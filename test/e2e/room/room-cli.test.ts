@@ -122,6 +122,19 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     assert.equal(status, 1);
   });
 
+  fullTest("shows a guest the key that the host's hook gets, while the host decides", async (context) => {
+    const code = `import { joinRoom, newRoomLink } from "@rivulet/sdk/room-node";
+      const link = newRoomLink();
+      const admit = ({ key }) => new Promise(() => console.log("key", key));
+      await joinRoom(link, { signal: "${server.url}", admit }).ready;
+      console.log("link", link);`;
+    const host = startNode(context, ["--input-type=module", "--eval", code]);
+    const [, RIVULET_LINK = ""] = await host.said(/^link (\S+)/m);
+    const args = ["room", "--key", join(plant(context), "key.pem"), "--signal", server.url];
+    const [, shown] = await startCli(context, args, { RIVULET_LINK }).said(/Your key is (\w+)/);
+    assert.equal(shown, (await host.said(/^key (\w+)/m))[1]);
+  });
+
   it("names a signaling server that is not there, and is joined when it comes", async (context) => {
     const port = await freePort();
     const ann = startCli(context, ["room", "--signal", `ws://127.0.0.1:${port}`]);

@@ -91,6 +91,38 @@ describe("a short code", { timeout: 180_000 }, () => {
     },
   );
 
+  fullTest("or a token is found in a command that is pasted into the page", async (context) => {
+    const file = join(plant(context, { "notes.txt": TEXT }), "notes.txt");
+    const sender = startCli(context, ["send", file, "--code", "--signal", demo.site.signalUrl]);
+    for (const pattern of [/rivulet get \d.*/, /rivulet get E.*/]) {
+      const [line] = await sender.said(pattern);
+      const receiver = await demo.open("/share.html");
+      await receiver.page.locator("#code").fill(line);
+      await receiver.page.keyboard.press("Enter");
+      await says(receiver, "All here");
+      await leave(receiver);
+    }
+  });
+
+  fullTest("gives way to a command with the link and the same options", async (context) => {
+    const { url } = await runningServer(context);
+    const { code } = await offer({ url });
+    const out = join(plant(context), "my files");
+    const receiver = startCli(context, [
+      "get",
+      code,
+      "--signal",
+      url,
+      "--out",
+      out,
+      "--seed",
+      "--password",
+      "a",
+    ]);
+    const [, options] = await receiver.said(/rivulet get E\S+ --signal \S+ (.*)\nAdd your --password/);
+    assert.equal(options, `--out '${out}' --seed`);
+  });
+
   it("is renewed by Enter in a terminal, and not by itself", async (context) => {
     const { url } = await runningServer(context);
     const file = join(plant(context, { "notes.txt": TEXT }), "notes.txt");

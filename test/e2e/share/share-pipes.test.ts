@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -129,4 +130,38 @@ fullTest("the password is typed on the terminal while standard input is a pipe",
   const { status, stdout } = await startCli(t, ["get", link, "--stdout", "--password", "sesame"], env).ended;
   assert.deepEqual([status, stdout], [0, "data\n"]);
   assert.doesNotMatch(shown, /sesame/);
+});
+
+fullTest("a pipe can be given by its path, for the data and for the token", async (t) => {
+  const env = await signalOf(t);
+  const [data, token] = [join(plant(t), "dump.sql"), join(plant(t), "token")];
+  execFileSync("mkfifo", [data, token]);
+  assert.match((await startCli(t, ["send", data, CLI], env).ended).stderr, /is a pipe\. Send it by itself/);
+  const named = startCli(t, ["send", data, "--token-file", token], env);
+  await Promise.all([writeFile(data, "hello"), writeFile(token, "abc")]);
+  const stdin = startCli(t, ["send", "/dev/stdin"], env);
+  void stdin.endInput("hello");
+  for (const [name, sender] of Object.entries({ "dump.sql": named, stdin })) {
+    const [, RIVULET_LINK = ""] = await sender.said(LINK);
+    const out = plant(t);
+    await startCli(t, ["get", "--out", out], { ...env, RIVULET_LINK }).ended;
+    assert.equal(readFileSync(join(out, name), "utf8"), "hello");
+  }
+});
+
+fullTest("each side hides its secrets from `ps`, and says when the other side goes", async (t) => {
+  const env = await signalOf(t);
+  const password = "--password=swordfish";
+  const { sender, link } = await sendInput(t, env, "x".repeat(16 * MIB), password, "--upload-rate", "65536");
+  const first = startCli(t, ["get", link, "--stdout", password], env);
+  await first.said(/x{100}/);
+  if (process.platform === "linux")
+    for (const { pid } of [sender, first])
+      assert.match(readFileSync(`/proc/${pid}/cmdline`, "utf8"), /^rivulet (send|get)\0*$/);
+  await first.stop("SIGINT");
+  await sender.said(/The receiver left before it had everything/);
+  const second = startCli(t, ["get", link, "--stdout", password], env);
+  await second.said(/Receiving/);
+  await sender.stop("SIGINT");
+  await second.said(/No connected peer has the missing/);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
+import { warnOfMissingSource } from "#sdk/cli/connection-warnings.ts";
 import { reportReceiving } from "#sdk/cli/get.ts";
 import type { ShareEvents, SharePeer, ShareProgress } from "#sdk/share/transfer/share.ts";
 
@@ -69,4 +70,22 @@ test("a receiver that has files but no peers gets advice in case its own passwor
   const { ended, printed } = await afterWrongPassword(3, 0);
   assert.equal(ended, false);
   assert.match(printed, /different password\. If yours is wrong, press Ctrl-C and try again\.$/);
+});
+
+test("a download says once that it has no source, and that it continues; a slow reader is no reason", (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const share = { progress: { ...PROGRESS, peers: [] } as ShareProgress };
+  const printed: string[] = [];
+  const end = warnOfMissingSource(share, { print: (text) => printed.push(text) });
+  const after = (change: Partial<ShareProgress>) => {
+    share.progress = { ...share.progress, ...change };
+    for (let seconds = 0; seconds < 20; seconds++) t.mock.timers.tick(1000);
+    return printed.splice(0).join("\n");
+  };
+  assert.equal(after({}), "");
+  for (const state of ["waiting", "receiving"] as const) {
+    assert.match(after({ state, missingBytes: 2 }), /^No connected peer has the missing 2 .*$/);
+    assert.equal(after({ state: "receiving", missingBytes: 0 }), "The download continues.");
+  }
+  end();
 });

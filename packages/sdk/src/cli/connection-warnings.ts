@@ -1,3 +1,4 @@
+import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import type { NodePlatform } from "../platform/node/peer-platform.ts";
@@ -67,4 +68,34 @@ export function warnOfBadConnection(
   checkServer(share.progress, platform.now() - platform.openedAt);
   checkRelays();
   return () => clearTimeout(timer);
+}
+
+const STALL_CHECK_MS = 4 * second;
+
+/**
+ * Says when a download stands still for lack of a source, and when it continues.
+ * @returns a function that ends this
+ */
+export function warnOfMissingSource(
+  share: Pick<RunningShare, "progress">,
+  output: Pick<Output, "print">,
+): () => void {
+  let lastDoneBytes: number | undefined;
+  let isReported = false;
+  const checking = setInterval(() => {
+    const { state, doneBytes, missingBytes, bytesPerSecond } = share.progress;
+    if (state !== "waiting" && state !== "receiving") return;
+    // The state is not enough: an in-order download stalls at a gap although peers have later pieces.
+    const isStalled =
+      missingBytes > 0 && doneBytes === lastDoneBytes && (state === "waiting" || bytesPerSecond === 0);
+    lastDoneBytes = doneBytes;
+    if (isStalled === isReported) return;
+    isReported = isStalled;
+    output.print(
+      isStalled
+        ? `No connected peer has the missing ${formatBytes(missingBytes)}. Waiting for the sender; press Ctrl-C to stop.`
+        : "The download continues.",
+    );
+  }, STALL_CHECK_MS);
+  return () => clearInterval(checking);
 }

@@ -13,11 +13,12 @@ import type { ShareSink } from "../share/transfer/ports.ts";
 import { type ReceivingShare, receiveShare } from "../share/transfer/receive.ts";
 import type { RunningShare } from "../share/transfer/share.ts";
 import { type Call, type Command, describeOptions, onlyOne } from "./command.ts";
-import { warnOfBadConnection } from "./connection-warnings.ts";
+import { warnOfBadConnection, warnOfMissingSource } from "./connection-warnings.ts";
 import { checkLinkIsFor, commandFor, parsePage } from "./links.ts";
 import { SWARM_ARGUMENTS, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, reportStopped, withOutput } from "./output.ts";
 import { withPlatform } from "./peer-lifetime.ts";
+import { printedCommand, secretOptions } from "./printed-command.ts";
 import { linkOfCode } from "./share-codes.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { EXIT_CODES, stopOnSignal } from "./signals.ts";
@@ -47,7 +48,7 @@ or to fetch only the missing files. Existing files in DIR are never overwritten.
 ${describeOptions(ARGUMENTS)}
 
 LINK is the share URL, or the token after its #. CODE is a one-time code, such as 412-amber-tiger. Without --signal, the
-server is read from share.json next to the page.
+server is read from share.json next to the page. RIVULET_LINK can hold the link or the code, out of sight of other users.
 `,
   run(call) {
     if (!call.values.stdout) return withOutput(call, get);
@@ -85,19 +86,25 @@ async function getToStdout(call: GetCall, output: Output): Promise<number> {
 
 /** By its link, or by a code, which may be several arguments. `command` finds it again, as a part of a sentence. */
 async function findShare({ values, positionals }: GetCall, token: Token, output: Output) {
-  const [text] = positionals;
-  if (text === undefined) throw badOption("Missing link or code: rivulet get LINK, or rivulet get CODE.");
+  const text = positionals.join(" ") || process.env.RIVULET_LINK;
+  if (!text) throw badOption("Missing link or code: rivulet get LINK, or rivulet get CODE.");
   const page = parsePage(values.page);
-  const typed = positionals.join(" ");
-  if (commandFor(typed) === undefined && resemblesCode(typed)) {
-    const code = readShareCode(typed);
+  if (commandFor(text) === undefined && resemblesCode(text)) {
+    const code = readShareCode(text);
     if (values.signal === undefined && page === undefined && !process.env.RIVULET_SIGNAL)
       throw badOption(
         "A code names no server. Pass the sender's --page URL or --signal URL, or set RIVULET_SIGNAL.",
       );
     const signal = await findSignal(values.signal, page);
+    const url = await linkOfCode(code, { signal, token });
     // The sender chose the link's page, so that is not contacted.
-    const link = readShareLink(await linkOfCode(code, { signal, token }, output));
+    const link = readShareLink(url);
+    // The code is used up, so only the link can resume the download.
+    output.report({ type: "link", link: url, signal }, "The code was accepted. To download again or resume:");
+    output.print(`  ${printedCommand("get", link.token, { signal, ...values })}`);
+    const secrets = secretOptions(values);
+    if (secrets.length > 0)
+      output.print(`Add your ${secrets.join(" and ")} to it; credentials are not printed.`);
     return { link, signal, command: "the command above" };
   }
   onlyOne(positionals, "link");
@@ -126,6 +133,7 @@ async function get(call: GetCall, output: Output): Promise<number> {
     });
     defer(() => share.stop());
     defer(warnOfBadConnection(share, { signal, platform, output }));
+    defer(warnOfMissingSource(share, output));
     const { stopped, stop } = stopOnSignal();
     defer(stop);
     const ending = await Promise.race([share.done, reportReceiving(share, output), stopped]);

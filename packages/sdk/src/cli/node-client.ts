@@ -1,4 +1,4 @@
-import { readFileSync, watchFile } from "node:fs";
+import { readFileSync, statSync, watchFile } from "node:fs";
 import { RivuletError } from "../base/errors.ts";
 import { savedText } from "../base/saved-text.ts";
 import { second } from "../base/time.ts";
@@ -45,7 +45,9 @@ function chooseToken(text?: string, file?: string): Pick<SwarmOptions, "token" |
   const path = file ?? process.env.RIVULET_TOKEN_FILE;
   if (!path) return { token: process.env.RIVULET_TOKEN ?? "" };
   // A wrong path ends the command at its start; later failures are retried.
-  readToken(path);
+  const token = readToken(path);
+  // A pipe can be read only once.
+  if (!statSync(path).isFile()) return { token };
   return { token: () => readToken(path), tokenFile: path };
 }
 

@@ -1,4 +1,6 @@
+import { createReadStream } from "node:fs";
 import { tmpdir } from "node:os";
+import { basename } from "node:path";
 import { formatBytes } from "../base/bytes.ts";
 import { badOption } from "../platform/option-rules.ts";
 import { isSafePath } from "../share/format/file-list.ts";
@@ -12,10 +14,11 @@ import { parsePage } from "./links.ts";
 import { SWARM_ARGUMENTS, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, reportStopped, withOutput } from "./output.ts";
 import { withPlatform } from "./peer-lifetime.ts";
+import { printedCommand } from "./printed-command.ts";
 import { openCode, showCodes } from "./share-codes.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { stopOnSignal } from "./signals.ts";
-import { standardInput } from "./standard-streams.ts";
+import { pipeAt, standardInput } from "./standard-streams.ts";
 
 const ARGUMENTS = {
   "page URL": "print a share URL on this page; without it, print a `rivulet get` command",
@@ -24,7 +27,7 @@ const ARGUMENTS = {
   "ask-password": "prompt for the password, without echo",
   once: "exit when one receiver has everything; the exit code is 1 if a file could not be sent",
   hidden: "include dotfiles",
-  "name NAME": "the file name for standard input; stdin by default",
+  "name NAME": "the file name for standard input or a pipe; stdin by default",
   json: "print events as JSON, one object per line, starting with the link",
   ...SWARM_ARGUMENTS,
 };
@@ -36,7 +39,7 @@ export const sendCommand: Command<typeof ARGUMENTS> = {
        COMMAND | rivulet send - [--name NAME] [OPTIONS]
 
 Shares files and folders, prints their link, and seeds until Ctrl-C. Receivers also download from each other. The transfer
-starts while the files are still being hashed. With -, standard input is buffered in TMPDIR and shared as one file.
+starts while the files are still being hashed. Standard input (-) or a pipe is buffered in TMPDIR and shared as one file.
 
 ${describeOptions(ARGUMENTS)}
 
@@ -48,18 +51,19 @@ and symbolic links that point outside their folder are skipped.
 
 async function send({ values, positionals: paths, terminal }: Call<typeof ARGUMENTS>, output: Output) {
   if (paths.length === 0) throw badOption("Missing file or folder: rivulet send FILE...");
-  const inputName = nameOfInput(paths, values.name);
+  const input = chooseInput(paths, values.name);
+  const isStdinData = input?.path === "-";
   const page = parsePage(values.page);
   const options = swarmOptions(values);
   const signal = await findSignal(values.signal, page);
   const password = await passwordFor(
-    { given: values.password, ask: values["ask-password"] === true, isStdinData: inputName !== undefined },
+    { given: values.password, ask: values["ask-password"] === true, isStdinData },
     terminal,
   );
   const source =
-    inputName === undefined
+    input === undefined
       ? await openFileSource(paths, { hidden: values.hidden === true })
-      : await readInput(inputName, output);
+      : await readInput(input, output);
   return withPlatform(async (platform, defer) => {
     defer(() => source.close());
     const share = await sendShare({ source, settings: { ...options, signal, password }, platform });
@@ -69,9 +73,9 @@ async function send({ values, positionals: paths, terminal }: Call<typeof ARGUME
     // Before the link is printed: a server without codes ends the command.
     const code = values.code ? await newCode() : undefined;
     output.result({ type: "link", link, signal }, [
-      page === undefined ? `rivulet get ${share.token} --signal ${signal}` : link,
+      page === undefined ? printedCommand("get", share.token, { signal }) : link,
     ]);
-    const renew = code && inputName === undefined && process.stdin.isTTY ? newCode : undefined;
+    const renew = code && !isStdinData && process.stdin.isTTY ? newCode : undefined;
     if (code) defer(showCodes(code, { page, signal, output, renew }));
     const leftOut = leftOutSentence(source);
     if (leftOut) output.print(leftOut);
@@ -90,30 +94,41 @@ async function send({ values, positionals: paths, terminal }: Call<typeof ARGUME
   });
 }
 
+/** A pipe, or `-` for standard input, and the name under which it is shared. */
+interface Input {
+  readonly path: string;
+  readonly name: string;
+}
+
 /**
- * The name under which standard input is shared; undefined when files are.
+ * Undefined when files are shared.
  * @throws RivuletError `bad-option`.
  */
-function nameOfInput(paths: readonly string[], name: string | undefined): string | undefined {
-  if (!paths.includes("-")) {
+function chooseInput(paths: readonly string[], name: string | undefined): Input | undefined {
+  const path = paths.map(pipeAt).find((pipe) => pipe !== undefined);
+  if (path === undefined) {
     if (name === undefined) return undefined;
     throw badOption("--name is for standard input: rivulet send - --name NAME < FILE.");
   }
+  if (paths.length > 1 && path !== "-") throw badOption(`"${path}" is a pipe. Send it by itself.`);
   if (paths.length > 1) throw badOption("Send - (standard input) by itself. For a file named -, pass ./-.");
-  if (name === undefined) return "stdin";
-  if (isSafePath(name) && !name.includes("/")) return name;
+  if (name === undefined) return { path, name: /^-$|\/fd\/\d+$/.test(path) ? "stdin" : basename(path) };
+  if (isSafePath(name) && !name.includes("/")) return { path, name };
   throw badOption(
     `--name must be a file name without a folder, such as photos.tar, not ${JSON.stringify(name)}.`,
   );
 }
 
-function readInput(name: string, output: Output): Promise<FileSource> {
+function readInput({ path, name }: Input, output: Output): Promise<FileSource> {
+  const isStdin = path === "-";
   output.print(
-    process.stdin.isTTY
+    isStdin && process.stdin.isTTY
       ? "Type what to send, and end it with Ctrl-D."
-      : "Reading standard input. The link follows at its end.",
+      : `Reading ${isStdin ? "standard input" : path}. The link follows at its end.`,
   );
-  return openSpooledSource(standardInput(), { name, folder: tmpdir() });
+  // Opened only when it is read: an earlier error would have no listener.
+  const pipe = { [Symbol.asyncIterator]: () => createReadStream(path)[Symbol.asyncIterator]() };
+  return openSpooledSource(isStdin ? standardInput() : pipe, { name, folder: tmpdir() });
 }
 
 /** Undefined when nothing was left out. */
@@ -133,7 +148,11 @@ function reportSending(share: SendingShare, output: Output, onReceived: () => vo
     `Sending ${share.files.length} file(s), ${formatBytes(totalBytes)}. Press Ctrl-C to stop.`,
   );
   const completeReceivers = new Set<string>();
-  const checkReceivers = ({ peers, uploadedBytes }: ShareProgress) => {
+  let wasSending = false;
+  const checkReceivers = ({ state, peers, uploadedBytes }: ShareProgress) => {
+    if (wasSending && peers.length === 0 && state !== "stopped" && state !== "failed")
+      output.print("The receiver left before it had everything. The link still works; press Ctrl-C to stop.");
+    wasSending = peers.some(({ complete }) => complete < 1);
     for (const { id, complete } of peers) {
       if (complete < 1 || completeReceivers.has(id)) continue;
       completeReceivers.add(id);

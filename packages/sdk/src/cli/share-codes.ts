@@ -8,17 +8,12 @@ import { startTimer } from "../platform/tracker/connection.ts";
 import type { CodePlatform, CodeServer } from "../share/code/code-connection.ts";
 import { offerLink, type ShareCode } from "../share/code/offer.ts";
 import { redeemLink } from "../share/code/redeem.ts";
-import { readShareLink } from "../share/format/link.ts";
 import { type Output, problemEvent } from "./output.ts";
+import { printedCommand } from "./printed-command.ts";
 import { isBackgroundJob } from "./standard-streams.ts";
 
-/** Trades a code for its link, and reports that: the code is used up, so only the link can resume the download. */
-export async function linkOfCode(code: string, server: CodeServer, output: Output): Promise<string> {
-  const link = await withCodePlatform(server, (platform) => redeemLink(code, server, platform));
-  const { signal } = server;
-  output.report({ type: "link", link, signal }, "The code was accepted. To download again or resume:");
-  output.print(`  rivulet get ${readShareLink(link).token} --signal ${signal}`);
-  return link;
+export function linkOfCode(code: string, server: CodeServer): Promise<string> {
+  return withCodePlatform(server, (platform) => redeemLink(code, server, platform));
 }
 
 export function openCode(link: string, server: CodeServer): Promise<ShareCode> {
@@ -48,7 +43,7 @@ export function showCodes(first: ShareCode, { page, signal, output, renew }: Sho
     output.print(
       `It works once, within ${duration(expiresAt - Date.now())}. The receiver ${page ? `types it at ${page} or ` : ""}runs:`,
     );
-    output.print(`  rivulet get ${code} --signal ${signal}`);
+    output.print(`  ${printedCommand("get", code, { signal })}`);
     await current.done;
     output.report({ type: "code-accepted", code }, "The code was accepted.");
   };

@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
-import { createReadStream, createWriteStream, fstatSync } from "node:fs";
+import { createReadStream, createWriteStream, fstatSync, statSync } from "node:fs";
 import type { Writable } from "node:stream";
+import { attempt } from "../base/attempt.ts";
 import { RivuletError } from "../base/errors.ts";
 import { printable } from "./output.ts";
 
@@ -12,6 +13,16 @@ import { printable } from "./output.ts";
 export function standardInput(): AsyncIterable<Uint8Array> {
   const stats = fstatSync(0);
   return stats.isBlockDevice() || stats.isDirectory() ? createReadStream("", { fd: 0 }) : process.stdin;
+}
+
+/** The path if it is a pipe, `-` for any name of standard input, and otherwise undefined. */
+export function pipeAt(path: string): string | undefined {
+  if (path === "-") return path;
+  const stats = attempt(() => statSync(path));
+  // A here-document may be a deleted file.
+  if (!stats || stats.isDirectory() || (stats.isFile() && stats.nlink > 0)) return undefined;
+  if (path === "/dev/stdin" || path === "/dev/fd/0") return "-";
+  return stats.isFIFO() ? path : undefined;
 }
 
 /** True while a shell runs this process in the background, where reading the terminal suspends it. False without `ps`. */

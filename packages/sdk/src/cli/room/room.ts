@@ -1,6 +1,8 @@
+import { toHex } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { type NodePlatform, openNodePlatform } from "../../platform/node/peer-platform.ts";
 import { badOption } from "../../platform/option-rules.ts";
+import { keyFingerprint } from "../../platform/secure/keys.ts";
 import type { Room } from "../../room/api.ts";
 import { loadMemberKey } from "../../room/key-file.ts";
 import { newRoomLink, readRoomLink } from "../../room/link.ts";
@@ -9,6 +11,7 @@ import { type Call, type Command, describeOptions, onlyOne } from "../command.ts
 import { SERVER_REACHED, serverUnreachable } from "../connection-warnings.ts";
 import { checkLinkIsFor, parsePage } from "../links.ts";
 import { SWARM_ARGUMENTS, swarmOptions } from "../node-client.ts";
+import { printedCommand } from "../printed-command.ts";
 import { findSignal } from "../share-prompts.ts";
 import { stopOnSignal } from "../signals.ts";
 import { CHAT_HELP, Chat } from "./chat.ts";
@@ -36,24 +39,28 @@ ${CHAT_HELP.join("\n")}
 ${describeOptions(ARGUMENTS)}
 
 LINK is the invite URL, or the token after its #. Without --signal, the server is read from share.json next to the page.
+RIVULET_LINK can hold the link, out of sight of other users.
 `,
   run: visit,
 };
 
 async function visit({ values, positionals, terminal: { stdout, stderr } }: Call<typeof ARGUMENTS>) {
-  const link = chooseLink(onlyOne(positionals, "link"), values.page);
+  const invite = onlyOne(positionals, "link") ?? (process.env.RIVULET_LINK || undefined);
+  const link = chooseLink(invite, values.page);
   const { page } = readRoomLink(link);
   const name = parseName(values.name);
   const { uploadBytesPerSecond, ...options } = swarmOptions(values);
   const signal = await findSignal(values.signal, page);
   const key = values.key === undefined ? undefined : await loadMemberKey(values.key);
+  const fingerprint = key && (await fingerprintOf(key));
   const platform = await openNodePlatform();
   const room: Room = openRoom(link, { ...options, signal, key, state: { name } }, () => platform);
 
   const screen = new Screen({ stdin: process.stdin, stdout, stderr });
-  if (positionals.length === 0) {
+  if (fingerprint) screen.notice(`Your key is ${fingerprint}. A host can admit you by it.`);
+  if (invite === undefined) {
     screen.notice("Created a room. Invite others with:");
-    screen.printLink(page === undefined ? `rivulet room ${link} --signal ${signal}` : link);
+    screen.printLink(page === undefined ? printedCommand("room", link, { signal }) : link);
   }
   const quit = stopOnSignal();
   // The reader of a pipe has enough, as in `rivulet room LINK | head -1`; or the terminal's window is closed.
@@ -118,6 +125,12 @@ function chooseLink(link: string | undefined, page: string | undefined): string 
   if (page !== undefined) throw badOption("--page is for a new room: pass either a link or --page.");
   checkLinkIsFor("room", link);
   return link;
+}
+
+/** `Member.key`, which the guest needs before the room is ready. */
+async function fingerprintOf({ publicKey }: CryptoKeyPair): Promise<string> {
+  const raw = new Uint8Array(await crypto.subtle.exportKey("raw", publicKey));
+  return toHex(await keyFingerprint(raw));
 }
 
 /** The name of the user's account is not the default, since other members are untrusted. */
