@@ -363,7 +363,7 @@ const OPTION_TABLE = {
     ...list,
     read: ipAddress,
     takes: "IP addresses of this machine",
-    help: "IP addresses that serve STUN, such as a passthrough load balancer's; unset: those of all interfaces",
+    help: "IP addresses that serve STUN; unset: those of all interfaces",
   },
   /** STUN responses per second in total. */
   stunRate: { ...count, default: 20_000, help: "STUN responses per second" },
