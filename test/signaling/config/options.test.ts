@@ -165,7 +165,6 @@ test("what makes sense only together is checked together", () => {
     [{ tokenSecret, tokenJwks: "k.json" }, /^tokenSecret and tokenJwks are mutually exclusive/],
     [{ tokenIssuer: "us" }, /^tokenIssuer needs tokenSecret too/],
     [{ tokenRequireTitles: true }, /^tokenRequireTitles needs tokenSecret too/],
-    [{ manifestStoreBytes: 512 }, /^manifestStoreBytes must be 0, or at least 2097152 bytes/],
     [{ trustProxy: ["1", "loopback"] }, /^trustProxy takes either a hop count or addresses/],
   ];
   for (const [given, pattern] of cases) assert.throws(() => signalingOptions(given), complains(pattern));

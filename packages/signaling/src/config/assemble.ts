@@ -35,6 +35,8 @@ export interface Setting {
   readonly value: unknown;
 }
 
+const CREDENTIALS: readonly OptionName[] = ["manifestCredentials", "manifestCredentialsFile"];
+
 /**
  * Joins the settings of several sources, of which later ones take precedence, and adds the defaults. Overridden settings
  * are checked too: otherwise a mistake would show only once the flag is left out.
@@ -43,18 +45,19 @@ export interface Setting {
 export function assemble(sources: readonly (readonly Setting[])[]): SignalingOptions {
   const values = new Map<OptionName, unknown>();
   const settings = new Map<OptionName, Setting>();
-  for (const setting of sources.flat()) {
-    const { name, label, value } = setting;
-    values.set(name, checkValue(rowOf(name), value, label));
-    settings.set(name, setting);
+  for (const source of sources) {
+    // A file and an inline value override each other, as for any secret.
+    if (source.some(({ name }) => CREDENTIALS.includes(name)))
+      for (const name of CREDENTIALS) values.delete(name);
+    for (const setting of source) {
+      values.set(setting.name, checkValue(rowOf(setting.name), setting.value, setting.label));
+      settings.set(setting.name, setting);
+    }
   }
   const options: SignalingOptions = { ...DEFAULTS, ...Object.fromEntries(values) };
   checkCombination(options, settings);
   return options;
 }
-
-/** Each of the 256 folders of the hash store takes a block of 4 KiB, and needs another for a file. */
-const MIN_STORE_BYTES = 256 * 2 * 4096;
 
 /** Checks what depends on several options. */
 function checkCombination(options: SignalingOptions, settings: ReadonlyMap<OptionName, Setting>): void {
@@ -74,7 +77,7 @@ function checkCombination(options: SignalingOptions, settings: ReadonlyMap<Optio
   needs("turnUrls", "turnSecret", ", to generate credentials");
   needs("redisSentinelUrl", "redisUrl", ", with the primary's name as its host");
   needs("regionHeader", "trustProxy", ": the header is accepted only from a trusted proxy");
-  for (const name of ["manifestCredentials", "manifestCredentialsFile"] as const) {
+  for (const name of CREDENTIALS) {
     needs(name, "manifestRequireToken", ": the hashes of private files would be public");
     if (!isSet(options.originMap)) needs(name, "origins", "");
   }
@@ -82,14 +85,12 @@ function checkCombination(options: SignalingOptions, settings: ReadonlyMap<Optio
     if (!isSet(options.tokenJwks)) needs(name, "tokenSecret", ", or a JWKS, to verify tokens");
   excludes("tokenSecret", "tokenJwks");
   excludes("manifestCredentials", "manifestCredentialsFile");
-  const { manifestCredentials = "{}", manifestStoreBytes } = options;
+  const { manifestCredentials = "{}" } = options;
   readOriginCredentials(
     Buffer.from(manifestCredentials),
     label("manifestCredentials"),
     servedOrigins(options),
   );
-  if (manifestStoreBytes > 0 && manifestStoreBytes < MIN_STORE_BYTES)
-    throw badOption(`${label("manifestStoreBytes")} must be 0, or at least ${MIN_STORE_BYTES} bytes.`);
   if (Math.max(options.stunUrls.length, options.turnUrls.length) > MAX_ICE_SERVERS)
     throw badOption(`Clients accept at most ${MAX_ICE_SERVERS} STUN and as many TURN URLs.`);
   if (options.trustProxy.length > 1 && options.trustProxy.some((entry) => /^\d+$/.test(entry)))

@@ -561,7 +561,7 @@ const OPTION_TABLE = {
     ...size,
     default: 512 * MIB,
     min: 0,
-    help: "size of that folder, at least 2 MiB; 0: store nothing",
+    help: "size of that folder; below 2 MiB: store nothing",
   },
   /** Concurrent downloads from each origin. */
   manifestConcurrentFetches: {

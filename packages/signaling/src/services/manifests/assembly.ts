@@ -8,7 +8,7 @@ import type { Clock } from "./clock.ts";
 import type { Credentials } from "./credentials.ts";
 import { DigestCache } from "./digest-cache.ts";
 import { DigestSource } from "./digest-source.ts";
-import { DigestStore } from "./digest-store.ts";
+import { DigestStore, MIN_STORE_BYTES } from "./digest-store.ts";
 import { FileManifests } from "./file-manifests.ts";
 import { Ledger } from "./ledger.ts";
 import { canonicalizer } from "./naming.ts";
@@ -49,8 +49,12 @@ export function assemble(given: AssemblyParts) {
   const canonical = canonicalizer(options);
   const origins = new AllowedOrigins(given.origins, given.mappings, canonical);
   const { manifestStore: folder = given.storeFolder, manifestStoreBytes: maxBytes } = options;
+  if (maxBytes > 0 && maxBytes < MIN_STORE_BYTES)
+    warn(`No hashes are stored. Raise --manifest-store-bytes to ${MIN_STORE_BYTES}, or set it to 0.`);
   const store =
-    folder !== undefined && maxBytes > 0 ? new DigestStore({ folder, maxBytes, warn }) : undefined;
+    folder !== undefined && maxBytes >= MIN_STORE_BYTES
+      ? new DigestStore({ folder, maxBytes, warn })
+      : undefined;
   const problems = new Problems(warn, clock, canonical);
   const client = new OriginClient({ options, origins, resolve, credentials: given.credentials });
   const fetcher = new OriginFetcher({ client, clock, options, scaleOf });

@@ -1,7 +1,9 @@
+import { readFileSync, statSync } from "node:fs";
 import type { SignalingServer } from "../../api.ts";
 import { type OriginCredentials, readOriginCredentials } from "../../config/origin-credentials.ts";
 import { servedOrigins } from "../../config/origin-mapping.ts";
 import type { Core } from "../../core.ts";
+import { ifValid } from "../../json/read.ts";
 import { metric } from "../../monitoring/metrics.ts";
 import { WatchedFile } from "../../reloading/watched-file.ts";
 import type { Service } from "../../service.ts";
@@ -19,7 +21,12 @@ export class Credentials implements Service {
       this.#byOrigin = readOriginCredentials(bytes, source, served);
       logger.info({ origins: this.#byOrigin.size }, "The origin credentials were loaded.");
     };
-    this.#file = services.add(new WatchedFile({ path, subject: "credentials", load, logger }));
+    // A pipe, as in `<(vault read …)`, can be read only once.
+    const isPipe = path !== undefined && ifValid(() => statSync(path).isFIFO());
+    if (isPipe) load(readFileSync(path), path);
+    this.#file = services.add(
+      new WatchedFile({ path: isPipe ? undefined : path, subject: "credentials", load, logger }),
+    );
   }
 
   get(origin: string): Readonly<Record<string, string>> | undefined {

@@ -16,6 +16,8 @@ const FORMAT = 1;
 const FOLDERS = 256;
 /** What a file system allocates at a time, usually. */
 const BLOCK_BYTES = 4096;
+/** Each folder takes a block, and needs another for a file. */
+export const MIN_STORE_BYTES = FOLDERS * 2 * BLOCK_BYTES;
 /** The share of a folder's budget that an eviction frees for the writes until the next one. */
 const SLACK = 1 / 8;
 /** Writes that wait for a slow disk; further ones are dropped. */
