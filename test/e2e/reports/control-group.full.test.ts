@@ -4,7 +4,7 @@ import { KIB } from "#sdk/base/bytes.ts";
 import { seededRandom } from "#sdk/base/random.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { encodePng } from "../../../demo/assets/png.ts";
-import { openStage, type Viewer } from "../../support/pages/stage.ts";
+import { blankPage, openStage, type Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
@@ -86,4 +86,42 @@ test("real visits: peers that are made harmful save bytes, and the verdict says 
   assert.equal(verdict.outcome, "worse");
   assert.match(verdict.sentence, /^Worse with peers: LCP \d+ % slower \(\d+ to \d+\)\. Saved \d+ %/);
   assert.ok(verdict.saved && verdict.saved.low > 0.5);
+});
+
+test("a control visit loads no engine, so an engine script that is slow shows as worse", async (t) => {
+  const stage = await openStage({ sizes: {}, files: { "hero.png": hero() } });
+  t.after(() => stage.close());
+  const { server, origin } = stage;
+  assert.ok(server);
+  server.setPolicies({ "*": { controlPercent: 50 } });
+  origin.faults.set("/sdk/rivulet-site.js", { silent: true });
+  const html = `${blankPage(server.url, "", { hasDefaults: true })}<img alt=""><script>
+    const painted = new Promise((resolve) =>
+      new PerformanceObserver(() => resolve()).observe({ type: "largest-contentful-paint" }));
+    const stop = Rivulet.current.on("tracker", async () => {
+      stop();
+      const response = await Rivulet.current.fetch("/assets/hero.png");
+      document.querySelector("img").src = URL.createObjectURL(await response.blob());
+    });
+  </script>`;
+  origin.files.set("/visit.html", Buffer.from(html));
+
+  const verdict = async () => (await server.status()).verdict;
+  for (let done = 0; done < MAX_VISITS && (await verdict()).outcome !== "worse"; done++) {
+    const scripts: string[] = [];
+    const viewer = await stage.open("/visit.html", async (page) => {
+      page.on(
+        "request",
+        (request) => void scripts.push(...(/rivulet[\w-]*\.js\b/.exec(request.url()) ?? [])),
+      );
+    });
+    await viewer.page.evaluate("painted");
+    if ((await stats(viewer)).group === "control")
+      assert.deepEqual([...new Set(scripts)], ["rivulet.js", "rivulet-waiting-reports.js"]);
+    await viewer.page.goto("about:blank");
+    await viewer.close();
+  }
+  const { sentence, visits } = await verdict();
+  t.diagnostic(`${JSON.stringify(visits)}: ${sentence}`);
+  assert.match(sentence, /^Worse with peers: LCP \d+ % slower/);
 });

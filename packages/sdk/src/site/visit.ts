@@ -76,6 +76,8 @@ export class Visit extends VisitState implements TabEnvironment {
       this.#ahead.resolve();
       if (!(await this.#wantsEngine(setupWaitMs(playback) / 2))) return false;
     }
+    // A cost that both groups pay would not show in the verdict.
+    if (this.waiting?.presence.group === "control") return false;
     this.wake();
     await this.#whenJoined(Math.min(timeoutAt, this.wokenAt + startTimeoutMs(this.options)));
     return true;
