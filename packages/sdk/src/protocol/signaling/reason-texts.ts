@@ -34,7 +34,8 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
   "too-early": {
     label: "Needed too early",
     why: "The bytes were requested before peers could be asked for them.",
-    advice: "Load files with data-rivulet or the Service Worker, and set patienceMs if they can wait.",
+    advice:
+      "For video this is normal at startup and after a seek. For files, use the Service Worker, or patienceMs if they can wait.",
   },
   "too-slow": {
     label: "Peers too slow",

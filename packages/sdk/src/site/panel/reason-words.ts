@@ -26,7 +26,7 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
     label: "Zu früh gebraucht",
     why: "Die Bytes wurden angefordert, bevor Peers gefragt werden konnten.",
     advice:
-      "Dateien mit data-rivulet oder dem Service Worker laden, und patienceMs setzen, wenn sie warten können.",
+      "Für Video ist das beim Start und Spulen normal. Für Dateien den Service Worker nutzen, oder patienceMs, wenn sie warten können.",
   },
   "too-slow": {
     label: "Peers zu langsam",
