@@ -101,9 +101,9 @@ test("the engine's reporter repeats nothing that the page has reported while it 
     reporter.welcomed(channel);
     reporter.close();
     t.mock.timers.reset();
-    return reports.map(({ originBytes }) => originBytes);
+    return reports.map(({ originBytes, sequence }) => ({ ...originBytes, sequence }));
   });
-  assert.deepEqual(sent, [[{ alone: 100 }], [{ alone: 30 }]]);
+  assert.deepEqual(sent, [[{ alone: 100, sequence: 0 }], [{ alone: 30, sequence: 1 }]]);
 });
 
 test("estimated sizes are reported as integers that add up", (t) => {

@@ -9,8 +9,8 @@ export type Counts = Partial<Record<Counter, number>>;
 /** The counters of one visit, from before its engine starts. Stats and reports are views of it. */
 export class Account {
   readonly totals: Counts = {};
-  /** The totals at the last report to the signaling server, whoever sent it. */
-  reported: Counts = {};
+  /** The totals at the last report to the signaling server, whoever sent it, and the next one's number. */
+  reported: Counts & { readonly sequence?: number } = {};
   onChange: (() => void) | undefined;
 
   add(counter: Counter, amount: number): void {

@@ -102,11 +102,13 @@ export class Reporter {
     const quality = this.#parts.quality.take();
     const values = [...counts, ...reasons, ...Object.entries(quality)];
     if (!evenIfEmpty && !values.some(([, value]) => value > 0)) return;
-    account.reported = { ...totals };
+    const sequence = reported.sequence ?? 0;
+    account.reported = { ...totals, sequence: sequence + 1 };
     const title = this.#title?.name();
     this.#channel.send({
       type: "report",
       group: this.#group,
+      sequence,
       ...(title && { title }),
       originBytes: Object.fromEntries(reasons),
       ...(Object.fromEntries(counts) as Pick<ReportMessage, (typeof REPORT_COUNTS)[number]>),

@@ -14,8 +14,10 @@ export interface AudienceStatus {
   readonly sites: readonly (Row & { readonly policy: SitePolicy })[];
   /** The titles of the selected site, or of all sites; most bytes first. */
   readonly titles: readonly (Row & { readonly site: string })[];
-  /** Of the selected site, or of all sites. */
+  /** Of the selected site, or of all sites, whatever the period and title. */
   readonly verdict: Verdict;
+  /** Bytes of segments that the manifest service downloaded in the period, for all sites. They reduce the saving. */
+  readonly fetchedBytes?: number;
 }
 
 export interface Selection {
@@ -63,7 +65,10 @@ export interface Percentiles {
 export interface Step {
   /** Its start, ms since 1970. */
   readonly at: number;
+  /** The mean; in the step in progress, the present number. */
   readonly viewers: number;
+  /** The most at one time. In a cluster, the sum of each process's peak. */
+  readonly peakViewers?: number;
   readonly originDecodedBytes: number;
   readonly peerBytes: number;
   readonly storeBytes: number;
@@ -78,6 +83,8 @@ export interface Verdict {
   /** For example "Saved 81 % (79 to 83 %); stalls and start no worse." */
   readonly sentence: string;
   readonly visits: Readonly<Record<"treatment" | "control", number>>;
+  /** The hour in which the first of these visits began, ms since 1970. */
+  readonly since?: number;
   /** How many visits each group needs before anything is said. */
   readonly minVisits: number;
   /** 1 − the origin's share of the bytes with peers ÷ its share in the control group. */

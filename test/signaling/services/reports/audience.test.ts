@@ -117,8 +117,9 @@ test("a long visit counts for the verdict once, and while it lasts", () => {
   for (const [at, sum] of expected.entries()) assert.ok(Math.abs((stratum?.treatment[at] ?? 0) - sum) < 1e-9);
   page.close();
   stage.pass(2 * hour, minute);
+  assert.equal(stage.status().verdict.visits.treatment, 1);
+  stage.pass(23 * hour, hour);
   assert.equal(stage.status().verdict.outcome, "no-control-group");
-  assert.equal(stage.status({ period: "day" }).verdict.visits.treatment, 1);
 });
 
 test("a change of group begins a new visit, and only treatment and control are compared", () => {
@@ -200,4 +201,94 @@ test("a page that repeats its hello minutes later is still one viewer and one vi
   }
   const { viewers, visits, peerBytes } = stage.status().totals;
   assert.deepEqual([viewers, visits.peers, peerBytes], [1, 1, 3]);
+});
+
+test("every period and title has the same verdict, of all visits since the comparison began, in bounded memory", () => {
+  const stage = new AudienceStage();
+  for (let hours = 0; hours < 60; hours++) {
+    for (const group of ["treatment", "control"] as const)
+      stage.page({ group }).report({ quality: { lcpMs: 900 + hours } });
+    stage.pass(hour, hour);
+  }
+  const { verdict } = stage.status();
+  assert.deepEqual([verdict.since, verdict.visits], [0, { treatment: 60, control: 60 }]);
+  assert.deepEqual(stage.status({ period: "day", site: SITE, title: "cdn/a" }).verdict, verdict);
+  assert.equal(stage.audience.ledger.strata.all.length, 25);
+});
+
+test("a further site gets wider intervals, and leaves those of the first as they are", () => {
+  const stage = new AudienceStage();
+  const reach = (site: string) => Number(stage.status({ site }).verdict.metrics[0]?.change?.high);
+  const [first = 0, further = 0] = [SITE, "https://a.example"].map((site) => {
+    for (let n = 0; n < 40; n++)
+      stage.page({ site, group: n % 2 ? "control" : "treatment" }).report({ quality: { lcpMs: 900 } });
+    stage.pass(hour, hour);
+    return reach(site);
+  });
+  assert.ok(further > first);
+  assert.equal(reach(SITE), first);
+});
+
+test("a page that reconnects is one visit with all its reports", () => {
+  const stage = new AudienceStage();
+  for (const bitrate of [1e6, 2e6, 6e6]) {
+    const connection = stage.connect({ site: SITE });
+    stage.hello(connection, ann);
+    stage.send(connection, reportOf({ group: "control", quality: { playedMs: 1000, bitrate } }));
+    stage.disconnect(connection);
+    stage.pass(minute);
+  }
+  stage.page({ group: "treatment" }).report({ quality: { playedMs: 1000, bitrate: 1e6 } });
+  const { totals, verdict } = stage.status();
+  const bitrate = Math.round(Number(verdict.metrics.find(({ name }) => name === "bitrate")?.control));
+  assert.deepEqual([totals.visits.control, verdict.visits.control, bitrate], [1, 1, 3e6]);
+});
+
+test("a page that has reported to another process is a viewer with its bytes, and no second visit", () => {
+  const stage = new AudienceStage();
+  stage.page({ group: "treatment" }).report({ sequence: 3, peerBytes: 7 });
+  const { totals, verdict } = stage.status();
+  assert.deepEqual(
+    [totals.viewers, totals.peerBytes, totals.visits.treatment, verdict.visits.treatment],
+    [1, 7, 0, 0],
+  );
+});
+
+test("the peak is the most pages that were open together, however briefly", () => {
+  const stage = new AudienceStage();
+  for (const [title, count] of [
+    ["cdn/a", 3],
+    ["cdn/b", 2],
+  ] as const) {
+    const pages = Array.from({ length: count }, () => stage.page());
+    for (const fields of [{}, { title }]) for (const page of pages) page.report(fields);
+    for (const page of pages) page.close();
+  }
+  stage.pass(minute);
+  const peaks = [{}, { period: "day" } as const, { site: SITE }, { site: SITE, title: "cdn/b" }].map(
+    (selection) => stage.status(selection).series.map((step) => step.peakViewers),
+  );
+  assert.deepEqual(peaks, [[3, 0], [3], [3, 0], [2, 0]]);
+});
+
+test("the manifest service's downloads count in the period in which they happened", () => {
+  const stage = new AudienceStage();
+  const service = { fetchedBytes: 500, savedBytes: 0, problems: [] };
+  stage.core.services.add({ status: () => ({ service }) });
+  stage.pass(2 * hour, hour);
+  service.fetchedBytes += 30;
+  stage.pass(minute);
+  assert.deepEqual([stage.status().fetchedBytes, stage.status({ period: "day" }).fetchedBytes], [30, 530]);
+});
+
+test("a new series starts at 0, so that Prometheus sees its first reports as an increase", () => {
+  for (const series of [
+    `rivulet_audience_delivered_bytes_total{site="${SITE}",group="peers",source="peers"}`,
+    `rivulet_title_delivered_bytes_total{site="${SITE}",title="cdn/a",source="peers"}`,
+  ]) {
+    const stage = new AudienceStage();
+    assert.equal(stage.sample(series), undefined);
+    for (const peerBytes of [0, 64]) stage.page({ title: "cdn/a" }).report({ peerBytes });
+    assert.deepEqual([stage.sample(series), stage.sample(series)], [0, 64]);
+  }
 });

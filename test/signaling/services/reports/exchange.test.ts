@@ -69,7 +69,7 @@ test("processes on one Redis give one total, and a rolling restart of all of the
   for (const server of [first, other]) assert.deepEqual(await figuresOf(server), { processes: 2, ...total });
   assert.equal((await first.status()).totals.viewers, 2);
   const series = `rivulet_audience_delivered_bytes_total{site="${SITE}",group="control",source="peers"}`;
-  assert.equal(samplesOf(await metricsOf(first)).get(series), 10);
+  for (const bytes of [0, 10]) assert.equal(samplesOf(await metricsOf(first)).get(series), bytes);
 
   await report(await pageOn(first.url, SITE, identity(3)), { title: "cdn/alps" });
   const fresh = await start();

@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "@rivulet/sdk/protocol";
 import type { Verdict } from "#signaling/monitoring/status.ts";
-import { SUMS_LENGTH, sumsOf, type VisitFigures, verdictOf } from "#signaling/services/reports/verdict.ts";
+import {
+  pooled,
+  SUMS_LENGTH,
+  sumsOf,
+  type VisitFigures,
+  verdictOf,
+} from "#signaling/services/reports/verdict.ts";
 
 /** Visits as the field reports them: log-normal times, a long tail of viewing, and stalls for one in twelve. */
 function audience(seed: number) {
@@ -160,4 +166,16 @@ test("visits that only download get a saving, and no claim about quality", () =>
 test("a visit that has loaded nothing adds only itself", () => {
   const idle = { originDecodedBytes: 0, peerBytes: 0, storeBytes: 0, playedMs: 0, stalledMs: 0 };
   assert.deepEqual(sumsOf(idle), [1, ...empty().slice(1)]);
+});
+
+test("pooling hours changes no verdict, whatever their control shares", () => {
+  const visit = audience(8);
+  const early = [stratum(visit, [900, 30]), stratum(visit, [50, 0])];
+  const [slow, last] = [stratum(visit, [200, 200], {}, { start: 1.6 }), stratum(visit, [40, 90])];
+  const rounded = (verdict: Verdict) =>
+    JSON.stringify(verdict, (_, value) => (typeof value === "number" ? value.toFixed(5) : value));
+  assert.equal(
+    rounded(verdictOf([pooled([pooled(early), slow]), last])),
+    rounded(verdictOf([...early, slow, last])),
+  );
 });

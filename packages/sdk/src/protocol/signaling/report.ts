@@ -4,7 +4,7 @@ import { MAX_DURATION_MS } from "./limits.ts";
 /*
  * peer -> server, only after a welcome with `reportMs`; there is no response
  *
- *   { "type": "report", "group": "peers", "title"?: "cdn.example/alps/index.m3u8",
+ *   { "type": "report", "group": "peers", "sequence"?: 3, "title"?: "cdn.example/alps/index.m3u8",
  *     "originBytes": { "alone": 900000 }, "originDecodedBytes": 900000, "peerBytes": 0, "storeBytes": 0,
  *     "uploadedBytes": 0, "wastedBytes": 0, "dials": 2, "dialsOpened": 1,
  *     "quality": { "playedMs": 15000, "stalledMs": 0, "stalls": 0, "bitrate"?: 2500000, "startMs"?: 420, "lcpMs"?: 800 } }
@@ -14,6 +14,8 @@ import { MAX_DURATION_MS } from "./limits.ts";
 export interface ReportMessage extends Record<(typeof REPORT_COUNTS)[number], number> {
   readonly type: "report";
   readonly group: VisitGroup;
+  /** How many reports the page has sent before, on any connection. No second server process then counts its visit. */
+  readonly sequence?: number;
   /** The video that the page plays: its URL without scheme and query. */
   readonly title?: string;
   /** As on the wire. Reasons without bytes are left out. */
@@ -81,6 +83,7 @@ export function decodeReportMessage(fields: Fields): ReportMessage {
   return {
     type: "report",
     group,
+    ...fields.maybe("sequence", () => count(fields, "sequence")),
     ...fields.maybe("title", () => fields.text("title", MAX_TITLE_LENGTH)),
     originBytes: decodeOriginBytes(fields.raw("originBytes")),
     ...(Object.fromEntries(counts) as Record<(typeof REPORT_COUNTS)[number], number>),

@@ -1,4 +1,10 @@
-import { type ReportMessage, type SitePolicy, second, type VisitGroup } from "@rivulet/sdk/protocol";
+import {
+  type PeerId,
+  type ReportMessage,
+  type SitePolicy,
+  second,
+  type VisitGroup,
+} from "@rivulet/sdk/protocol";
 import type { Caller } from "../../admission/permissions.ts";
 import type { LimitScale } from "../../admission/rate-limits.ts";
 import type { SignalingOptions } from "../../config/options.ts";
@@ -9,6 +15,7 @@ import type { Runtime } from "../../ports.ts";
 import { Counters, type CounterValues, type ReportResult, type Viewer } from "./counters.ts";
 import { Ledger, type LedgerRow, type Moment, type Weights } from "./ledger.ts";
 import { isPublic, keyOf, markOf, shownTitle, siteName, titleName } from "./names.ts";
+import { AbsentPages, type Page, type Visit } from "./pages.ts";
 import { AddressLimits, ConnectionLimits, MAX_REPORT_BYTES } from "./report-limits.ts";
 import { ComparedVisit } from "./strata.ts";
 import { type Part, partOf, statusOf } from "./summary.ts";
@@ -16,7 +23,7 @@ import { AT, tallyOf, tallyWith } from "./tally.ts";
 
 /** How often viewers are counted, and rows go to the largest audiences. */
 const CENSUS_MS = 5 * second;
-/** Of one connection: a policy changes its group now and then, and a leader tab reports for other tabs too. */
+/** Of one page: a policy changes its group now and then, and a leader tab reports for other tabs too. */
 const MAX_VISITS = 4;
 const MAX_LCP_SAMPLES = 4;
 
@@ -33,29 +40,20 @@ interface Reporter {
   readonly site: string;
   readonly limits: ConnectionLimits;
   title: string;
-  /** Undefined until a report is accepted. */
-  visit: Visit | undefined;
-  visits: number;
-  lcpSamples: number;
-}
-
-interface Visit {
-  readonly group: VisitGroup;
-  readonly beganAt: number;
-  /** Where it is counted, as long as it has had no title. */
-  untitledIn: LedgerRow | undefined;
-  /** `due`: it counts for the verdict as soon as its site has a row. */
-  compared: ComparedVisit | "due" | undefined;
+  readonly page: Page;
+  /** Where it counts as a viewer; undefined until a report is accepted. */
+  row?: LedgerRow | undefined;
 }
 
 export interface ReceivedReport {
   readonly caller: Caller;
+  readonly peer: PeerId;
   readonly report: ReportMessage;
   /** Its size on the wire. */
   readonly bytes: number;
 }
 
-/** Adds up the reports of this process's pages. See docs/signaling/monitoring.md. */
+/** Adds up the reports of this process's pages. */
 export class Audience {
   /** What the welcome offers; undefined when reports are off. */
   readonly reportMs: number | undefined;
@@ -64,6 +62,7 @@ export class Audience {
   readonly #parts: AudienceParts;
   readonly #addresses: AddressLimits;
   readonly #reporters = new Map<ConnectionId, Reporter>();
+  readonly #absent = new AbsentPages();
   #censusAt: number | undefined;
 
   constructor(parts: AudienceParts) {
@@ -83,13 +82,14 @@ export class Audience {
   receive(connection: ConnectionId, received: ReceivedReport, now: number): void {
     const { reportMs } = this;
     if (reportMs === undefined) return;
-    const reporter = ensure(this.#reporters, connection, () => reporterOf(received.caller, reportMs));
+    const reporter = ensure(this.#reporters, connection, () => this.#reporterOf(received, reportMs));
     const result = this.#judge(reporter, received, now);
     this.count(result);
     if (result !== "accepted") return;
     const { report } = received;
     reporter.title = titleName(report.title);
     const row = this.ledger.enter(reporter, now);
+    this.#seat(reporter, row);
     this.#witness(row, connection, reporter);
     this.#add(row, reporter, report, { now, epoch: this.#parts.runtime.epochNow() });
   }
@@ -99,7 +99,11 @@ export class Audience {
   }
 
   close(connection: ConnectionId): void {
+    const reporter = this.#reporters.get(connection);
+    if (!reporter) return;
     this.#reporters.delete(connection);
+    this.#seat(reporter, undefined);
+    this.#absent.add(reporter.page);
   }
 
   /** To be called about once a second. */
@@ -109,9 +113,13 @@ export class Audience {
     if (elapsedMs < CENSUS_MS) return;
     this.#censusAt = now;
     this.#addresses.sweep(now);
+    this.#absent.sweep(now);
     const epoch = this.#parts.runtime.epochNow();
     const weights = this.#weights();
     this.ledger.elect(weights, elapsedMs, { now, epoch });
+    for (const reporter of this.#reporters.values())
+      if (reporter.row) this.#seat(reporter, this.ledger.rowOf(reporter));
+    this.ledger.peaks.sweep(this.ledger.rows, epoch);
     const publicTitles = new Map<string, number>();
     for (const [row, viewers] of this.#viewersByRow()) {
       row.history.add(tallyWith(AT.viewerMs, viewers * elapsedMs), epoch);
@@ -137,9 +145,22 @@ export class Audience {
   /** The counters, with the present viewers. */
   counters(): CounterValues {
     const viewers = [...this.#reporters.values()].flatMap((reporter) =>
-      reporter.visit ? [viewerOf(reporter, this.ledger.rowOf(reporter), reporter.visit.group)] : [],
+      reporter.row && reporter.page.visit
+        ? [viewerOf(reporter, reporter.row, reporter.page.visit.group)]
+        : [],
     );
     return this.#counters.read(viewers);
+  }
+
+  #reporterOf({ caller, peer }: ReceivedReport, reportMs: number): Reporter {
+    const site = siteName(caller.site);
+    const page = this.#absent.take(`${site} ${peer}`);
+    return { address: caller.address, site, limits: new ConnectionLimits(reportMs), title: "", page };
+  }
+
+  #seat(reporter: Reporter, row: LedgerRow | undefined): void {
+    this.ledger.peaks.move(reporter.row, row, this.#parts.runtime.epochNow());
+    reporter.row = row;
   }
 
   #judge({ address, limits }: Reporter, { report, bytes }: ReceivedReport, now: number): ReportResult {
@@ -160,17 +181,19 @@ export class Audience {
 
   #add(row: LedgerRow, reporter: Reporter, report: ReportMessage, { now, epoch }: Moment): void {
     const { group } = report;
+    const { page, site } = reporter;
     const { lcpMs, ...withoutLcp } = report.quality;
-    const isExtraLcp = lcpMs !== undefined && ++reporter.lcpSamples > MAX_LCP_SAMPLES;
+    const isExtraLcp = lcpMs !== undefined && ++page.lcpSamples > MAX_LCP_SAMPLES;
     const tally = tallyOf(isExtraLcp ? { ...report, quality: withoutLcp } : report);
-    if (reporter.visit?.group !== group) {
-      const isCounted = ++reporter.visits <= MAX_VISITS;
+    if (page.visit?.group !== group) {
+      const isCountedElsewhere = !page.visit && Boolean(report.sequence);
+      const isCounted = !isCountedElsewhere && ++page.visits <= MAX_VISITS;
       if (isCounted) tally[AT.visits[group]] = 1;
       const isDue = isCounted && isCompared(group) && this.#addresses.mayCompare(reporter.address, now);
       const untitledIn = isCounted && row.title === "" ? row : undefined;
-      reporter.visit = { group, beganAt: epoch, untitledIn, compared: isDue ? "due" : undefined };
+      page.visit = { group, beganAt: epoch, untitledIn, compared: isDue ? "due" : undefined };
     }
-    const { visit, site } = reporter;
+    const { visit } = page;
     row.history.add(tally, epoch);
     this.#counters.add(viewerOf(reporter, row, group), tally, now);
     if (row.title !== "") this.#moveToTitle(visit, row);
@@ -190,14 +213,13 @@ export class Audience {
 
   #viewersByRow(): Map<LedgerRow, number> {
     const viewers = new CountMap<LedgerRow>();
-    for (const reporter of this.#reporters.values())
-      if (reporter.visit) viewers.add(this.ledger.rowOf(reporter));
+    for (const { row } of this.#reporters.values()) if (row) viewers.add(row);
     return viewers;
   }
 
   #weights(): Weights {
     const pages = new CountMap();
-    const viewers = [...this.#reporters.values()].filter(({ visit, site }) => visit && site !== "");
+    const viewers = [...this.#reporters.values()].filter(({ row, site }) => row && site !== "");
     for (const { address } of viewers) pages.add(address);
     const weights = { sites: new CountMap(), titles: new CountMap() };
     for (const viewer of viewers) {
@@ -207,11 +229,6 @@ export class Audience {
     }
     return weights;
   }
-}
-
-function reporterOf({ address, site }: Caller, reportMs: number): Reporter {
-  const limits = new ConnectionLimits(reportMs);
-  return { address, site: siteName(site), limits, title: "", visit: undefined, visits: 0, lcpSamples: 0 };
 }
 
 function viewerOf({ site }: Reporter, row: LedgerRow, group: VisitGroup): Viewer {

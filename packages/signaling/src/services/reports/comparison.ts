@@ -6,7 +6,8 @@ export interface Sample {
 
 /** Sums over visits of 1, x, y, x², xy and y², with x = weight and y = weight × value. They add element by element. */
 export type Moments = readonly number[];
-export const MOMENTS_LENGTH = 6;
+const DEGREES = [0, 1, 1, 2, 2, 2];
+export const MOMENTS_LENGTH = DEGREES.length;
 
 export function momentsOf(sample: Sample | undefined): Moments {
   if (!sample || !(sample.weight > 0)) return new Array<number>(MOMENTS_LENGTH).fill(0);
@@ -33,25 +34,41 @@ export interface Estimate {
  * raised for the evening would compare evenings with mornings. Undefined unless a stratum has both groups.
  */
 export function estimates(strata: readonly Groups<Moments>[]): Groups<Estimate> | undefined {
-  const visitsIn = ([visits = 0]: Moments) => Math.round(visits);
-  const shared = strata.filter(({ treatment, control }) => visitsIn(treatment) > 0 && visitsIn(control) > 0);
-  if (shared.length === 0) return undefined;
-  const estimate = (own: keyof Groups<Moments>, other: keyof Groups<Moments>) =>
-    weightedMean(
-      shared.map((stratum) => ({
-        moments: stratum[own],
-        weight: visitsIn(stratum[other]) / (visitsIn(stratum[own]) + visitsIn(stratum[other])),
-      })),
-    );
-  return { treatment: estimate("treatment", "control"), control: estimate("control", "treatment") };
+  const { treatment, control } = weightedSums(strata);
+  if (visitsIn(treatment) === 0) return undefined;
+  return { treatment: weightedMean(treatment), control: weightedMean(control) };
+}
+
+/** One stratum that gives the same `estimates` as these, alone or beside others. Their plain sum would not. */
+export function pooledMoments(strata: readonly Groups<Moments>[]): Groups<Moments> {
+  const sums = weightedSums(strata);
+  return visitsIn(sums.treatment) === 0 ? sums : weighted(sums, -1);
+}
+
+function visitsIn([visits = 0]: Moments): number {
+  return Math.round(visits);
+}
+
+function weightedSums(strata: readonly Groups<Moments>[]): Groups<Moments> {
+  const shared = strata
+    .filter(({ treatment, control }) => visitsIn(treatment) > 0 && visitsIn(control) > 0)
+    .map((stratum) => weighted(stratum, 1));
+  const sum = (group: keyof Groups<Moments>) =>
+    DEGREES.map((_, at) => shared.reduce((total, stratum) => total + (stratum[group][at] ?? 0), 0));
+  return { treatment: sum("treatment"), control: sum("control") };
+}
+
+/** Weighs each group by the other's share of the visits. A `power` of −1 undoes that. */
+function weighted({ treatment, control }: Groups<Moments>, power: number): Groups<Moments> {
+  const share = visitsIn(control) / (visitsIn(treatment) + visitsIn(control));
+  const scaled = (moments: Moments, weight: number) =>
+    DEGREES.map((degree, at) => (moments[at] ?? 0) * weight ** (power * degree));
+  return { treatment: scaled(treatment, share), control: scaled(control, 1 - share) };
 }
 
 /** A ratio estimator, with its variance by the delta method. */
-function weightedMean(strata: readonly { readonly moments: Moments; readonly weight: number }[]): Estimate {
-  const sum = (index: number, power: number) =>
-    strata.reduce((total, { moments, weight }) => total + (moments[index] ?? 0) * weight ** power, 0);
-  const [x, y, xx, xy, yy] = [sum(1, 1), sum(2, 1), sum(3, 2), sum(4, 2), sum(5, 2)];
-  const visits = Math.round(sum(0, 0));
+function weightedMean([count = 0, x = 0, y = 0, xx = 0, xy = 0, yy = 0]: Moments): Estimate {
+  const visits = Math.round(count);
   const mean = y / x;
   const residuals = Math.max(0, yy - 2 * mean * xy + mean * mean * xx);
   const effectiveVisits = Math.min(visits, Math.max(1, (x * x) / xx));

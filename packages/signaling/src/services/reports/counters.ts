@@ -38,6 +38,8 @@ export class Counters {
   readonly #titles = new Map<string, Counter>();
   readonly #siteLabels = new Roster({ size: MAX_LABELS, admitEveryMs: 10 * minute });
   readonly #titleLabels = new Roster({ size: MAX_LABELS, admitEveryMs: minute });
+  /** Those of the last scrape; undefined before the first. */
+  #scraped: ReadonlySet<Counter> | undefined;
 
   constructor() {
     this.#countersOf({ site: "", title: "", group: "peers" });
@@ -62,10 +64,14 @@ export class Counters {
       if (labels.site && !this.#siteLabels.has(labels.site)) this.#groups.delete(key);
   }
 
+  /** A counter that is new since the last scrape reads 0 once: Prometheus' `rate` misses what a series starts with. */
   read(viewers: readonly Viewer[]): CounterValues {
     for (const counter of [...this.#groups.values(), ...this.#titles.values()]) counter.viewers = 0;
     for (const viewer of viewers) for (const counter of this.#countersOf(viewer)) counter.viewers += 1;
-    return { results: this.#results, groups: [...this.#groups.values()], titles: [...this.#titles.values()] };
+    const [groups, titles, scraped] = [[...this.#groups.values()], [...this.#titles.values()], this.#scraped];
+    const shown = (one: Counter) => (scraped && !scraped.has(one) ? { ...one, tally: emptyTally() } : one);
+    this.#scraped = new Set([...groups, ...titles]);
+    return { results: this.#results, groups: groups.map(shown), titles: titles.map(shown) };
   }
 
   #countersOf(viewer: Viewer): Counter[] {

@@ -30,7 +30,12 @@ export type AudienceResponse =
 
 export type AudienceMessage =
   | ((AudienceRequest | AudienceResponse) & { readonly id: number })
-  | { readonly type: "inherit"; readonly rows: readonly HandedRow[]; readonly strata: readonly Stratum[] };
+  | {
+      readonly type: "inherit";
+      readonly rows: readonly HandedRow[];
+      readonly strata: readonly Stratum[];
+      readonly fetched?: HandedRow["steps"];
+    };
 
 export function encodeAudienceMessage(from: ProcessId, message: AudienceMessage): string {
   return JSON.stringify({ v: AUDIENCE_VERSION, from, ...message });
@@ -50,8 +55,10 @@ export function decodeAudienceMessage(
 
 function messageOf(fields: JsonRecord): AudienceMessage {
   const { type, startedAt } = fields;
-  if (type === "inherit")
-    return { type, rows: list(fields.rows, handedRow), strata: list(fields.strata, stratum) };
+  if (type === "inherit") {
+    const fetched = fields.fetched !== undefined && { fetched: history(fields.fetched) };
+    return { type, rows: list(fields.rows, handedRow), strata: list(fields.strata, stratum), ...fetched };
+  }
   const id = number(fields.id);
   if (type === "status") return { type, id, selection: selection(record(fields.selection)) };
   if (type === "part") return { type, id, part: part(record(fields.part)) };
@@ -67,22 +74,29 @@ function selection({ period, site, title }: JsonRecord): Selection {
   };
 }
 
-function part({ rows, series, strata }: JsonRecord): Part {
+/** The defaults are for processes of an earlier release. */
+function part({ rows, series, strata, peaks = [], began = [], fetchedBytes = 0 }: JsonRecord): Part {
   const row = (value: unknown) => {
     const fields = record(value);
     return { ...named(fields), viewers: number(fields.viewers), tally: numbers(fields.tally, TALLY_LENGTH) };
   };
-  return { rows: list(rows, row), series: steps(series), strata: list(strata, stratum) };
+  return {
+    rows: list(rows, row),
+    series: steps(series),
+    strata: list(strata, stratum),
+    peaks: pairs(peaks, number, number),
+    began: pairs(began, siteOf, number),
+    fetchedBytes: number(fetchedBytes),
+  };
 }
 
 function handedRow(value: unknown): HandedRow {
   const fields = record(value);
-  const { hour, day } = record(fields.steps);
   return {
     ...named(fields),
     siteStanding: number(fields.siteStanding),
     standing: number(fields.standing),
-    steps: { hour: steps(hour), day: steps(day) },
+    steps: history(fields.steps),
   };
 }
 
@@ -92,21 +106,28 @@ function named({ site, title, isShared, marks }: JsonRecord): Place & Publicity 
 }
 
 function stratum(value: unknown): Stratum {
-  const { site, hour, reportedAt, treatment, control } = record(value);
+  const { site, hour, reportedAt, treatment, control, isPooled } = record(value);
   return {
     site: siteOf(site),
     hour: number(hour),
+    ...(isPooled === true && { isPooled }),
     reportedAt: number(reportedAt),
     treatment: numbers(treatment, SUMS_LENGTH),
     control: numbers(control, SUMS_LENGTH),
   };
 }
 
+function history(value: unknown): HandedRow["steps"] {
+  const { hour, day } = record(value);
+  return { hour: steps(hour), day: steps(day) };
+}
+
 function steps(value: unknown): Steps {
-  return list(value, (step) => {
-    const [at, tally] = tuple(step);
-    return [number(at), numbers(tally, TALLY_LENGTH)] as const;
-  });
+  return pairs(value, number, (tally) => numbers(tally, TALLY_LENGTH));
+}
+
+function pairs<A, B>(value: unknown, first: (one: unknown) => A, last: (one: unknown) => B): [A, B][] {
+  return list(value, tuple).map(([a, b]) => [first(a), last(b)]);
 }
 
 function siteOf(value: unknown): string {

@@ -69,7 +69,8 @@ export class AudienceExchange {
     this.#hasHandedOver = true;
     for (const row of audience.ledger.handOver(runtime.epochNow()))
       this.#send({ type: "inherit", rows: [row], strata: [] }, heir.id);
-    this.#send({ type: "inherit", rows: [], strata: audience.ledger.strata.all }, heir.id);
+    const fetched = audience.ledger.fetched.read(runtime.epochNow());
+    this.#send({ type: "inherit", rows: [], strata: audience.ledger.strata.all, fetched }, heir.id);
   }
 
   async #gather(selection: Selection): Promise<Part[]> {
@@ -126,6 +127,7 @@ export class AudienceExchange {
       case "heir":
         return this.#awaited.get(message.id)?.(from, message);
       case "inherit":
+        if (message.fetched) audience.ledger.fetched.merge(message.fetched);
         return audience.ledger.inherit(message.rows, message.strata, runtime.now());
       default:
         return message satisfies never;

@@ -11,7 +11,7 @@ export const PERIODS: Readonly<Record<Period, { readonly lengthMs: number; reado
   hour: { lengthMs: HOUR_MS, stepMs: minute },
   day: { lengthMs: DAY_MS, stepMs: 30 * minute },
 };
-const PERIOD_NAMES: readonly Period[] = ["hour", "day"];
+export const PERIOD_NAMES: readonly Period[] = ["hour", "day"];
 
 /** The start of the step that has this time. Steps are aligned to 1970, so those of all processes match. */
 export function stepAt(period: Period, time: number): number {

@@ -2,8 +2,10 @@ import { ensure } from "../../maps.ts";
 import type { ConnectionId } from "../../outgoing.ts";
 import { History, type Period, type Steps } from "./history.ts";
 import { keyOf, type Place, type Publicity } from "./names.ts";
+import { Peaks } from "./peaks.ts";
 import { Roster } from "./roster.ts";
 import { Strata, type Stratum } from "./strata.ts";
+import { AT, tallyWith } from "./tally.ts";
 
 export const MAX_SITES = 60;
 export const MAX_TITLES = 150;
@@ -37,6 +39,9 @@ export interface Moment {
 /** The last day's reports, in a bounded number of rows. A row that loses its name is added to the unnamed one. */
 export class Ledger {
   readonly strata = new Strata();
+  readonly peaks = new Peaks();
+  /** What the manifest service has downloaded, as `originDecodedBytes`. It belongs to no site. */
+  readonly fetched = new History();
   readonly #sites = new Roster({ size: MAX_SITES, spare: 10 });
   readonly #titles = new Roster({ size: MAX_TITLES, spare: 30 });
   readonly #rows = new Map<string, LedgerRow>();
@@ -55,6 +60,10 @@ export class Ledger {
 
   holds(row: LedgerRow): boolean {
     return this.#rows.get(keyOf(row)) === row;
+  }
+
+  addFetched(bytes: number, epoch: number): void {
+    if (bytes > 0) this.fetched.add(tallyWith(AT.originDecodedBytes, bytes), epoch);
   }
 
   /** The row for a report; its names are admitted if there is space. */
@@ -85,6 +94,7 @@ export class Ledger {
       history.expire(epoch);
       if (history.isEmpty) this.#rows.delete(key);
     }
+    this.fetched.expire(epoch);
     this.strata.expire(epoch, (site) => this.hasSite(site));
   }
 

@@ -18,6 +18,7 @@ export class Reports implements Service {
   readonly metrics: () => string[];
   readonly #core: Core;
   readonly #exchange: AudienceExchange;
+  #fetchedBytes = 0;
 
   constructor(core: Core) {
     const audience = new Audience({ ...core, policyOf: (site) => core.services.api().policyOf(site) });
@@ -38,18 +39,26 @@ export class Reports implements Service {
     const session = this.#core.rivulet.sessions.get(connection);
     if (session?.peer === undefined || !this.audience.expects(connection, bytes, now)) return false;
     const read = readMessage(incoming, this.#core.options.maxMessageBytes);
-    if ("message" in read && this.receive({ ...session, connection, bytes, now }, read.message)) return true;
+    if (
+      "message" in read &&
+      this.receive({ ...session, peer: session.peer, connection, bytes, now }, read.message)
+    )
+      return true;
     this.audience.count("malformed");
     return false;
   }
 
-  receive({ connection, caller, bytes, now }: Omit<Client, "peer">, report: ClientMessage): [] | undefined {
+  receive({ connection, caller, peer, bytes, now }: Client, report: ClientMessage): [] | undefined {
     if (report.type !== "report") return undefined;
-    this.audience.receive(connection, { caller, report, bytes }, now);
+    this.audience.receive(connection, { caller, peer, report, bytes }, now);
     return [];
   }
 
   sweep(now: number): [] {
+    const { services, runtime } = this.#core;
+    const fetchedBytes = services.first((one) => one.status?.().service)?.fetchedBytes ?? 0;
+    this.audience.ledger.addFetched(fetchedBytes - this.#fetchedBytes, runtime.epochNow());
+    this.#fetchedBytes = fetchedBytes;
     this.audience.sweep(now);
     return [];
   }

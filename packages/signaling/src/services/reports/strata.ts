@@ -1,19 +1,22 @@
 import { ensure } from "../../maps.ts";
 import { DAY_MS, HOUR_MS } from "./history.ts";
 import { addTo, bitrateOf, COUNTS, deliveryOf, type Tally } from "./tally.ts";
-import { SUMS_LENGTH, sumsOf, type VisitFigures } from "./verdict.ts";
+import { pooled, SUMS_LENGTH, sumsOf, type VisitFigures } from "./verdict.ts";
 
 /** The compared visits that began on one site in one hour. */
 export interface Stratum {
   readonly site: string;
   /** Its start, ms since 1970. */
   readonly hour: number;
+  /** It stands for all of the site's hours that are over a day old; `hour` is the first. */
+  readonly isPooled?: true;
   /** When one of its visits last reported. */
   reportedAt: number;
   readonly treatment: number[];
   readonly control: number[];
 }
 
+/** All visits since each site's comparison began. In a sliding window, every hour would be another chance of a false alarm. */
 export class Strata {
   readonly #strata = new Map<string, Stratum>();
 
@@ -28,17 +31,40 @@ export class Strata {
     return ensure(this.#strata, `${site} ${hour}`, create);
   }
 
-  merge({ site, hour, reportedAt, treatment, control }: Stratum): void {
+  /** The first hour of each site. */
+  get began(): [site: string, hour: number][] {
+    return [...new Map(this.all.sort((a, b) => b.hour - a.hour).map(({ site, hour }) => [site, hour]))];
+  }
+
+  merge(other: Stratum): void {
+    if (other.isPooled) return this.#pool(other);
+    const { site, hour, reportedAt, treatment, control } = other;
     const stratum = this.at(site, hour);
     stratum.reportedAt = Math.max(stratum.reportedAt, reportedAt);
     addTo(stratum.treatment, treatment);
     addTo(stratum.control, control);
   }
 
-  /** Strata are dropped, never merged: visits of different sites or hours are not comparable. */
+  /** Pools old hours, and ends the comparison of a site that has had no compared visit for a day. */
   expire(now: number, hasSite: (site: string) => boolean): void {
-    for (const [key, { site, hour }] of this.#strata)
-      if (Math.abs(now - hour) > DAY_MS || !hasSite(site)) this.#strata.delete(key);
+    const isOld = (time: number) => Math.abs(now - time) > DAY_MS;
+    const running = new Set(this.all.filter(({ reportedAt }) => !isOld(reportedAt)).map(({ site }) => site));
+    for (const [key, stratum] of this.#strata) {
+      if (!running.has(stratum.site) || !hasSite(stratum.site)) this.#strata.delete(key);
+      else if (!stratum.isPooled && isOld(stratum.hour)) {
+        this.#strata.delete(key);
+        this.#pool(stratum);
+      }
+    }
+  }
+
+  #pool(stratum: Stratum): void {
+    const { site } = stratum;
+    const earlier = this.#strata.get(site);
+    const all = earlier ? [earlier, stratum] : [stratum];
+    const hour = Math.min(...all.map((one) => one.hour));
+    const reportedAt = Math.max(...all.map((one) => one.reportedAt));
+    this.#strata.set(site, { site, hour, isPooled: true, reportedAt, ...pooled(all) });
   }
 }
 

@@ -1,6 +1,6 @@
 import type { SitePolicy } from "@rivulet/sdk/protocol";
-import { ensure } from "../../maps.ts";
-import type { AudienceStatus, Row, Selection, Step } from "../../monitoring/status.ts";
+import { CountMap, ensure } from "../../maps.ts";
+import type { AudienceStatus, Row, Selection, Step, Verdict } from "../../monitoring/status.ts";
 import { addStep, firstStep, PERIODS, type Period, stepAt } from "./history.ts";
 import type { Ledger, LedgerRow } from "./ledger.ts";
 import { keyOf, type Place, type Publicity, shownTitle } from "./names.ts";
@@ -13,7 +13,11 @@ export interface Part {
   readonly rows: readonly PartRow[];
   /** Of the selection. */
   readonly series: readonly (readonly [at: number, tally: Tally])[];
+  readonly peaks: readonly (readonly [at: number, viewers: number])[];
   readonly strata: readonly Stratum[];
+  /** When each site's comparison began, whatever is selected. */
+  readonly began: Strata["began"];
+  readonly fetchedBytes: number;
 }
 
 export interface PartRow extends Place, Publicity {
@@ -48,7 +52,15 @@ export function partOf(selection: Selection, { ledger, viewers, now }: PartSourc
     }
     return { site, title, isShared, marks, viewers: viewers.get(row) ?? 0, tally };
   });
-  return { rows, series: [...series], strata: ledger.strata.all.filter((one) => isOfSite(selection, one)) };
+  const fetched = ledger.fetched.read(now)[selection.period];
+  return {
+    rows,
+    series: [...series],
+    peaks: ledger.peaks.read(selection),
+    strata: ledger.strata.all.filter((one) => isOfSite(selection, one)),
+    began: ledger.strata.began,
+    fetchedBytes: fetched.reduce((sum, [, tally]) => sum + deliveryOf(tally).originDecodedBytes, 0),
+  };
 }
 
 interface StatusSource {
@@ -78,7 +90,8 @@ export function statusOf(selection: Selection, { parts, policyOf, now }: StatusS
     titles: rows
       .filter((row) => isOfSite(selection, row) && !isOnlyPassedThrough(row))
       .map((row) => ({ ...rowOf(row.title, row), site: row.site })),
-    verdict: verdictOf(strataOf(parts, firstStep(selection.period, now))),
+    verdict: selectedVerdict(selection, parts),
+    fetchedBytes: parts.reduce((sum, part) => sum + part.fetchedBytes, 0),
   };
 }
 
@@ -106,7 +119,6 @@ function merged(rows: readonly PartRow[]): PartRow[] {
   return [...byPlace.values()].sort((a, b) => bytesOf(b) - bytesOf(a));
 }
 
-/** A step's `viewers` are its mean; those of the step in progress are the present ones. */
 function seriesOf(
   parts: readonly Part[],
   period: Period,
@@ -115,20 +127,33 @@ function seriesOf(
   const { stepMs } = PERIODS[period];
   const tallies = new Map<number, Tally>();
   for (const [at, tally] of parts.flatMap((part) => part.series)) addStep(tallies, at, tally);
+  const peaks = new CountMap<number>();
+  for (const [at, peak] of parts.flatMap((part) => part.peaks)) peaks.add(at, peak);
   const last = stepAt(period, now);
   const steps: Step[] = [];
   for (let at = firstStep(period, now); at <= last; at += stepMs) {
     const tally = tallies.get(at);
     if (!tally && steps.length === 0 && at < last) continue;
     const mean = Math.round((10 * (tally?.[AT.viewerMs] ?? 0)) / stepMs) / 10;
-    steps.push({ at, viewers: at === last ? viewers : mean, ...deliveryOf(tally ?? []) });
+    const shown = at === last ? viewers : mean;
+    // A process that has stopped leaves only its means. Those may be a tenth too high, as a census spans two steps.
+    const peakViewers = Math.max(peaks.of(at), at === last ? viewers : Math.ceil(0.9 * mean));
+    steps.push({ at, viewers: shown, peakViewers, ...deliveryOf(tally ?? []) });
   }
   return steps;
 }
 
-/** The strata in which a visit has reported since then, so that a long visit counts while it lasts. */
-function strataOf(parts: readonly Part[], since: number): Stratum[] {
+/**
+ * Each site's verdict is another chance of a false alarm, so they share the error rate. That of all sites gets 1/3, and the
+ * sites get 1/3, 1/9, 1/18, … in the order in which they began: the sum stays below 1, however many follow.
+ */
+function selectedVerdict({ site }: Selection, parts: readonly Part[]): Verdict {
   const strata = new Strata();
   for (const stratum of parts.flatMap((part) => part.strata)) strata.merge(stratum);
-  return strata.all.filter(({ reportedAt }) => reportedAt >= since);
+  const began = parts.flatMap((part) => part.began).sort((a, b) => a[1] - b[1] || a[0].localeCompare(b[0]));
+  const sites = [...new Set(began.map(([name]) => name))];
+  const rank = site === undefined ? 1 : 1 + Math.max(0, sites.indexOf(site));
+  const hours = strata.all.map(({ hour }) => hour);
+  const verdict = verdictOf(strata.all, 2 / (3 * rank * (rank + 1)));
+  return hours.length > 0 ? { ...verdict, since: Math.min(...hours) } : verdict;
 }

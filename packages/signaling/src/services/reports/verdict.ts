@@ -7,7 +7,9 @@ import {
   estimates,
   type Groups,
   MOMENTS_LENGTH,
+  type Moments,
   momentsOf,
+  pooledMoments,
   type Sample,
 } from "./comparison.ts";
 import { sentenceOf } from "./verdict-sentence.ts";
@@ -71,26 +73,44 @@ const ALPHA = 0.05 / METRICS.length;
 export function sumsOf(visit: VisitFigures): number[] {
   const { originDecodedBytes, peerBytes, storeBytes } = visit;
   const fromOrigin = share(originDecodedBytes, originDecodedBytes + peerBytes + storeBytes, MAX_BYTES);
-  return [1, ...[fromOrigin, ...METRICS.map((metric) => metric.sample(visit))].flatMap(momentsOf)];
+  // It runs for every report, and `flatMap` is slow.
+  return [1].concat(momentsOf(fromOrigin), ...METRICS.map((metric) => momentsOf(metric.sample(visit))));
 }
 
 /** The length of the lists of `sumsOf`. */
 export const SUMS_LENGTH = 1 + (1 + METRICS.length) * MOMENTS_LENGTH;
 
-/** Compares the groups. Within a stratum, such as one site in one hour, every visit had the same chance of each group. */
-export function verdictOf(strata: readonly Groups<ArrayLike<number>>[]): Verdict {
-  const count = (group: keyof Groups<unknown>) =>
-    Math.round(strata.reduce((sum, stratum) => sum + (stratum[group][0] ?? 0), 0));
-  const visits = { treatment: count("treatment"), control: count("control") };
-  const estimatesAt = (index: number) => {
-    const read = (sums: ArrayLike<number>) =>
-      Array.from({ length: MOMENTS_LENGTH }, (_, at) => sums[1 + index * MOMENTS_LENGTH + at] ?? 0);
-    return estimates(strata.map((one) => ({ treatment: read(one.treatment), control: read(one.control) })));
-  };
-  const saved = savingOf(estimatesAt(0));
+type Sums = Groups<readonly number[]>;
+
+/** `index`: 0 for the origin's share of the bytes, then the metrics. */
+function momentsAt(strata: readonly Sums[], index: number): Groups<Moments>[] {
+  const start = 1 + index * MOMENTS_LENGTH;
+  const read = (sums: readonly number[]) => sums.slice(start, start + MOMENTS_LENGTH);
+  return strata.map((one) => ({ treatment: read(one.treatment), control: read(one.control) }));
+}
+
+function visitsOf(strata: readonly Sums[], group: keyof Sums): number {
+  return Math.round(strata.reduce((sum, stratum) => sum + (stratum[group][0] ?? 0), 0));
+}
+
+/** One stratum with the same verdict as these. */
+export function pooled(strata: readonly Sums[]): Groups<number[]> {
+  const moments = Array.from({ length: 1 + METRICS.length }, (_, at) => pooledMoments(momentsAt(strata, at)));
+  const sums = (group: keyof Sums) => [visitsOf(strata, group), ...moments.flatMap((one) => one[group])];
+  return { treatment: sums("treatment"), control: sums("control") };
+}
+
+/**
+ * Compares the groups. Within a stratum, such as one site in one hour, every visit had the same chance of each group.
+ * `errorShare`: this verdict's part of the 5 %, where there are several.
+ */
+export function verdictOf(strata: readonly Sums[], errorShare = 1): Verdict {
+  const alpha = ALPHA * errorShare;
+  const visits = { treatment: visitsOf(strata, "treatment"), control: visitsOf(strata, "control") };
+  const saved = savingOf(estimates(momentsAt(strata, 0)), alpha);
   const metrics = METRICS.flatMap((metric, index) => {
-    const groups = estimatesAt(1 + index);
-    return groups ? [compare(metric, groups)] : [];
+    const groups = estimates(momentsAt(strata, 1 + index));
+    return groups ? [compare(metric, groups, alpha)] : [];
   });
   const outcome = visits.treatment + visits.control === 0 ? "no-control-group" : outcomeOf(metrics, saved);
   const verdict = { outcome, visits, minVisits: MIN_VISITS, ...(saved && { saved }), metrics } as const;
@@ -108,23 +128,27 @@ function isEnough({ treatment, control }: Groups<Estimate>): boolean {
   return Math.min(treatment.visits, control.visits) >= MIN_VISITS;
 }
 
-function savingOf(groups: Groups<Estimate> | undefined): Interval | undefined {
+function savingOf(groups: Groups<Estimate> | undefined, alpha: number): Interval | undefined {
   if (!groups || !isEnough(groups) || !(groups.control.mean > 0)) return undefined;
   const { treatment, control } = groups;
   const ratio = treatment.mean / control.mean;
   // A few visits that all agree are no proof: the next one may get nothing from peers.
   const unseen = ((control.mean - treatment.mean) / treatment.effectiveVisits) ** 2;
   const error = Math.sqrt(treatment.variance + unseen + ratio ** 2 * control.variance) / control.mean;
-  const reach = criticalValue(groups, ALPHA) * error;
+  const reach = criticalValue(groups, alpha) * error;
   return { value: 1 - ratio, low: 1 - ratio - reach, high: Math.min(1, 1 - ratio + reach) };
 }
 
-function compare({ name, isLogarithmic, margin, outlier }: Metric, groups: Groups<Estimate>): ComparedMetric {
+function compare(
+  { name, isLogarithmic, margin, outlier }: Metric,
+  groups: Groups<Estimate>,
+  alpha: number,
+): ComparedMetric {
   const typical = ({ mean }: Estimate) => (isLogarithmic ? Math.exp(mean) : Math.max(0, mean));
   const values = { name, treatment: typical(groups.treatment), control: typical(groups.control) };
   if (!isEnough(groups)) return { ...values, outcome: "too-few" };
   const difference = groups.treatment.mean - groups.control.mean;
-  const reach = criticalValue(groups, ALPHA) * differenceError(groups, outlier);
+  const reach = criticalValue(groups, alpha) * differenceError(groups, outlier);
   const scaled = (change: number) => (isLogarithmic ? Math.expm1(change) : change);
   const change = {
     value: scaled(difference),

@@ -12,6 +12,7 @@ function headline(
   modes: readonly SitePolicy["mode"][],
   fields: ReportFields,
   verdict: Partial<Verdict> = {},
+  fetchedBytes = 0,
 ): string {
   const report = reportOf(fields);
   const tally = tallyOf(report);
@@ -25,6 +26,7 @@ function headline(
     series: [],
     sites: modes.map((mode) => ({ name: mode, totals, policy: { ...OPEN_POLICY, mode } })),
     titles: [],
+    fetchedBytes,
     verdict: { ...verdictOf([]), ...verdict },
   };
   const { tone, label, sentence, notes } = headlineOf(status);
@@ -69,4 +71,9 @@ test("a dry run shows its bound, and says when other visits have lowered it", ()
     headline(["dry-run", "on"], { ...DRY, peerBytes: 500 }),
     /delivered 33 %.*at most another 50 %/,
   );
+});
+
+test("the saving is given net of the manifest service's downloads, also when that is a loss", () => {
+  assert.match(headline(["on"], SHARED, {}, 200), /Net saving: 40 % \(400 B\) .* after the 200 B/);
+  assert.match(headline(["on"], SHARED, { outcome: "no-worse" }, 900), /Net cost: 300 B/);
 });

@@ -19,9 +19,11 @@ const VERDICTS: Partial<Record<Verdict["outcome"], Pick<Headline, "label" | "ton
   unclear: { label: "Not clear yet", tone: "neutral" },
 };
 
+const DATE = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
 const NOTHING = "Nothing has been loaded yet.";
 
-export function headlineOf({ verdict, totals, sites, selection }: AudienceStatus): Headline {
+export function headlineOf(status: AudienceStatus): Headline {
+  const { verdict, totals, sites, selection } = status;
   const shown = sites.filter(({ name }) => selection.site === undefined || name === selection.site);
   const areAll = (mode: SitePolicy["mode"]) =>
     shown.length > 0 && shown.every(({ policy }) => policy.mode === mode);
@@ -30,12 +32,17 @@ export function headlineOf({ verdict, totals, sites, selection }: AudienceStatus
   const dryRun = dryRunBound(totals)
     ? [`In dry runs, peers could have delivered at most another ${boundOf(totals)}.`]
     : [];
+  const net = netSaving(status);
   if (judged) {
     const notes = [
+      ...net,
+      ...(verdict.since === undefined
+        ? []
+        : [`The verdict covers all visits since ${DATE.format(verdict.since)}.`]),
       ...(areAll("off") || areAll("dry-run") ? ["The policy has since turned peers off."] : []),
       ...(selection.title === undefined ? [] : ["The verdict covers all titles of this site."]),
       ...(verdict.saved
-        ? ["The saving is measured against the control group. The offload below counts all visits."]
+        ? ["Its saving compares the two groups' own downloads. The offload below counts all visits."]
         : []),
     ];
     return { ...judged, sentence: verdict.sentence, notes: [...notes, ...dryRun] };
@@ -43,9 +50,21 @@ export function headlineOf({ verdict, totals, sites, selection }: AudienceStatus
   const share = offload(totals);
   const sentence =
     share === undefined ? NOTHING : `Peers delivered ${percent(share)} of ${bytes(deliveredBytes(totals))}.`;
-  if (areAll("off")) return { label: "Peers are off", tone: "neutral", sentence, notes: dryRun };
+  if (areAll("off")) return { label: "Peers are off", tone: "neutral", sentence, notes: [...net, ...dryRun] };
   const label = verdict.outcome === "too-few" ? "Collecting visits" : "Not compared";
-  return { label, tone: "neutral", sentence, notes: [verdict.sentence, ...dryRun] };
+  return { label, tone: "neutral", sentence, notes: [...net, verdict.sentence, ...dryRun] };
+}
+
+/** The service's downloads belong to no site, so they are set against the whole audience. */
+function netSaving({ fetchedBytes, sites, selection }: AudienceStatus): string[] {
+  if (!fetchedBytes) return [];
+  const net = sites.reduce((all, { totals }) => all + totals.peerBytes, 0) - fetchedBytes;
+  const delivered = sites.reduce((all, { totals }) => all + deliveredBytes(totals), 0);
+  const result = net > 0 ? `saving: ${percent(net / delivered)} (${bytes(net)})` : `cost: ${bytes(-net)}`;
+  return [
+    `Net ${result} for all sites in the last ${selection.period}, ` +
+      `after the ${bytes(fetchedBytes)} that the manifest service downloaded.`,
+  ];
 }
 
 function dryRunHeadline(totals: Totals): Headline {

@@ -11,14 +11,14 @@ export function historyView({ series, now }: AudienceStatus): View {
     key: String(step.at),
     head: clockTime(step.at),
     cells: [
-      count(step.viewers),
+      count(step.peakViewers ?? step.viewers),
       percent(offload(step)),
       bytes(deliveredBytes(step)),
       percent(stalledShare(step)),
     ],
   }));
   const offloads = series.map((step) => offload(step) ?? null);
-  const viewers = series.map((step) => step.viewers);
+  const viewers = series.map((step) => step.peakViewers ?? step.viewers);
   return h(
     Fragment,
     { key: "history" },
@@ -38,7 +38,7 @@ export function historyView({ series, now }: AudienceStatus): View {
       h("summary", null, "Chart data as a table"),
       table(
         "Chart data, newest first",
-        ["Time", "Viewers", "Offload", "Delivered", "Stalled time"],
+        ["Time", "Peak viewers", "Offload", "Delivered", "Stalled time"],
         rows.reverse(),
       ),
     ),
