@@ -10,7 +10,7 @@ export interface Share {
 
 /** A thin bar that shows bytes by source. Missing bytes stay empty. */
 export class SplitBar {
-  readonly element = html("div", { class: "split", role: "img" });
+  readonly element = html("div", { class: "split", role: "img", "aria-label": "nothing yet" });
   readonly #segments = new Map<string, HTMLElement>();
 
   show(shares: readonly Share[], totalBytes: number, label: string): void {
