@@ -18,7 +18,7 @@ const TOKEN = "demo";
 const REPORT_MS = 2000;
 
 const POLICY = `{
-  "//": "Save this file, and open pages follow. mode is on, dry-run or off. See docs/signaling/policy.md.",
+  "//": "Save this file, and open pages follow. mode is on, dry-run or off. See docs/rollout.md#site-policy.",
   "*": { "mode": "on", "sharePercent": 100, "controlPercent": 0, "uploads": true }
 }
 `;

@@ -35,7 +35,7 @@ export function apiPages(): Record<string, string[]> {
   return {
     stats: [
       "# Stats and fallback reasons",
-      ...described(take(main, STATS)),
+      ...described([...take(main, STATS), ...take(`${SDK}/site/beacon.ts`, ["BeaconBody"])]),
       "## Fallback reasons",
       "The keys of `stats.originReasons`. Each byte from the origin has one.",
       ...Object.entries(REASON_TEXTS).map(([reason, { why, advice }]) =>

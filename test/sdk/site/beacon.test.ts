@@ -243,7 +243,7 @@ test("one beacon says why no peer was reached", () => {
   );
 });
 
-test("the fields that docs/monitoring.md lists are those that are sent", () => {
+test("the reference names every field that is sent", () => {
   const { source, sent, emit, tick } = stage();
   source.stats = {
     ...NO_STATS,
@@ -256,12 +256,13 @@ test("the fields that docs/monitoring.md lists are those that are sent", () => {
   };
   emit("problem", UNREACHABLE);
   tick();
-  const page = readFileSync(fileURLToPath(new URL("../../../docs/monitoring.md", import.meta.url)), "utf8");
-  const text = page.slice(page.indexOf("## Analytics beacon"));
-  const listed = Array.from(text.matchAll(/^\| `(\w+)` +\|/gm), ([, name]) => name);
-  assert.deepEqual(listed.sort(), Object.keys(sent[0] as BeaconBody).sort());
-  const [, example] = /```json\n(.*?)```/s.exec(text) ?? [];
-  assert.deepEqual(Object.keys(JSON.parse(example ?? "{}")).sort(), listed);
+  const page = readFileSync(
+    fileURLToPath(new URL("../../../docs/reference/stats.md", import.meta.url)),
+    "utf8",
+  );
+  const text = page.split("\n## ").find((section) => section.startsWith("[`BeaconBody`]")) ?? "";
+  const listed = Array.from(text.matchAll(/`([a-z]\w*)[`?:]/g), ([, name]) => name);
+  assert.deepEqual([...new Set(listed)].sort(), Object.keys(sent[0] as BeaconBody).sort());
 });
 
 test("it goes by sendBeacon, and by a fetch that outlives the page where that refuses", (t) => {

@@ -40,18 +40,23 @@ const COUNTED = [
 /** Left out while they are 0. */
 const PREFETCH_COUNTED = ["prefetchedBytes", "prefetchUsedBytes"] as const;
 
-/** What happened since the last beacon, as docs/monitoring.md describes it. It identifies neither visitors nor peers. */
+/**
+ * The change since the last beacon, which identifies neither visitors nor peers. It has `originBytes`, `originDecodedBytes`,
+ * `peerBytes`, `storeBytes`, `uploadedBytes` and `wastedBytes`; above 0 also `prefetchedBytes`, `prefetchUsedBytes` and
+ * `prefetchUnusedBytes`. The last is a level, so do not sum it.
+ */
 export interface BeaconBody
   extends Record<(typeof COUNTED)[number], number>,
     Partial<Record<keyof PrefetchStats, number>> {
   /** The version of this format. */
   readonly v: 1;
-  /** The page's path, without its query. */
+  /** The page's path, without its query. Redact paths that identify a person. */
   readonly page: string;
   readonly state: string;
   /** A leader tab reports the stats of all tabs; followers send nothing. */
   readonly role: "leader" | "alone";
   readonly group?: VisitGroup | undefined;
+  /** Time since the last beacon. A lost one is not sent again. */
   readonly durationMs: number;
   /** `originBytes` by reason. Reasons without bytes are left out. */
   originReasons?: Partial<OriginBytesByReason>;
@@ -59,6 +64,7 @@ export interface BeaconBody
   quality?: QualityStats;
   /** `peerBytes` ÷ (`originDecodedBytes` + `peerBytes` + `storeBytes`), 0 to 1. */
   offloadRatio: number;
+  /** Peer connections opened. */
   readonly peersSeen: number;
   /** How often each problem occurred, by its code. */
   readonly problems: Readonly<Record<string, number>>;

@@ -99,9 +99,9 @@ test("a program's policies are checked alike, and what is no plain object lifts 
 });
 
 test("the manual's examples are valid, and the deployment's file restricts nothing", () => {
-  const manual = repositoryFile("docs/signaling/policy.md");
+  const manual = repositoryFile("docs/rollout.md");
   const files = [...manual.matchAll(/```jsonc?\n([^`]+)```/g)].map(([, text]) => text ?? "");
-  const stages = [...manual.matchAll(/^\| \d\. .*?`(.+?)`/gm)].map(([, entry]) => `{ "*": ${entry} }`);
+  const stages = [...manual.matchAll(/^\d\. `(.+?)`/gm)].map(([, entry]) => `{ "*": ${entry} }`);
   assert.ok(files.length > 0 && stages.length > 0);
   for (const text of [...files, ...stages]) read(text);
   const deployed = new PolicyTable(read(repositoryFile("packages/signaling/deploy/policy/policy.json")));

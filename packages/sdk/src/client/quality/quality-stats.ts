@@ -1,14 +1,14 @@
 import type { QualityChange } from "../../protocol/signaling/report.ts";
 
-/** See docs/monitoring.md#definitions. A mean is missing while it has no sample. */
+/** A mean is missing while it has no sample. */
 export interface QualityStats {
   /** Time during which video played. */
   readonly playedMs: number;
   /** Time spent rebuffering. Startup, seeks, pauses and hidden pages do not count. */
   readonly stalledMs: number;
-  /** Rebuffering events. */
+  /** Waits for data, and playheads that stood still for a second. */
   readonly stalls: number;
-  /** The mean time from the intent to play to the first frame, over `starts`. */
+  /** The mean time from `play()`, or the start of loading with autoplay, to the first frame, over `starts`. */
   readonly startMs?: number;
   /** Videos started; each source of an element counts once. */
   readonly starts: number;
