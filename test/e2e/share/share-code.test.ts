@@ -99,6 +99,10 @@ describe("a short code", { timeout: 180_000 }, () => {
       const receiver = await demo.open("/share.html");
       await receiver.page.locator("#code").fill(line);
       await receiver.page.keyboard.press("Enter");
+      // The page reloads with the link.
+      await receiver.page.waitForFunction(() => document.body?.textContent?.includes("notes.txt"), {
+        timeout: 0,
+      });
       await says(receiver, "All here");
       await leave(receiver);
     }
