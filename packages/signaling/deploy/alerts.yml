@@ -52,6 +52,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use its site group file, and will not start again with it: see its log."
 
+      - alert: RivuletSignalCredentialsInvalid
+        expr: rivulet_credentials_file_valid == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its credentials file, and will not start again with it: see its log."
+
       - alert: RivuletSignalLags
         expr: nodejs_eventloop_lag_p99_seconds{job="rivulet-signal"} > 0.25
         for: 5m

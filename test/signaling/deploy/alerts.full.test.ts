@@ -169,6 +169,10 @@ test("a site group file that cannot be used is noticed", async (t) => {
   assert.equal(complaints(await watched(server, async () => {}), ["RivuletSignalSiteGroupsInvalid"]), "");
 });
 
+test("a credentials file that cannot be used is noticed", () => {
+  assert.equal(complaints(growing({ credentials_file_valid: 0 }), ["RivuletSignalCredentialsInvalid"]), "");
+});
+
 /** Scrapes in which these counters grow by so much a minute. */
 function growing(rates: Record<string, number>): string[] {
   return Array.from({ length: MINUTES }, (_, minute) =>
