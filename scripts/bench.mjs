@@ -19,7 +19,7 @@ const names = existsSync(folder)
   : [];
 
 const [name, ...args] = process.argv.slice(2);
-if (names.includes(name)) process.exitCode = bench();
+if (names.includes(name)) process.exitCode = args.includes("--help") ? help() : bench();
 else {
   if (name !== undefined) console.error(`There is no benchmark bench/${name}.ts.`);
   console.log(`npm run bench -- NAME, where NAME is one of:\n${names.map(describe).join("\n")}`);
@@ -29,10 +29,8 @@ else {
 function bench() {
   try {
     ensureInstalled();
-    if (name !== "chart") {
-      ensureBuilt();
-      if (name !== "manifest" && name !== "reports") ensureProgram("chromium");
-    }
+    ensureBuilt();
+    if (name !== "manifest" && name !== "reports") ensureProgram("chromium");
     if (name === "capacity") ensureProgram("redis-server");
     if (name === "signaling") {
       ensureProgram("redis-server");
@@ -55,6 +53,19 @@ function bench() {
     console.error(error.message);
     return 1;
   }
+  return run();
+}
+
+function help() {
+  const method = join(folder, "help", `${VIDEO_BENCHES.includes(name) ? "video" : name}.txt`);
+  if (existsSync(method)) console.log(readFileSync(method, "utf8"));
+  // These print their options themselves.
+  if (!readFileSync(join(folder, `${name}.ts`), "utf8").includes("readArguments(")) return 0;
+  ensureInstalled();
+  return run();
+}
+
+function run() {
   const options = ["--conditions=rivulet-source", "--import", "tsx"];
   const program = join(folder, `${name}.ts`);
   const { status } = spawnSync(process.execPath, [...options, program, ...args], {

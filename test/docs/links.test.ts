@@ -51,9 +51,18 @@ test("every page and anchor that a message or comment names is there", () => {
   assert.deepEqual(dead, []);
 });
 
-test("the README has at most 150 lines", () => {
-  const lines = readFileSync(join(root, "README.md"), "utf8").trimEnd().split("\n");
-  assert.ok(lines.length <= 150, `It has ${lines.length}.`);
+test("the manual stays within its budgets of words", () => {
+  const budgets = [
+    [/^README/, 900],
+    [/^(README|docs\/start)/, 2500],
+    [/^docs\/(?!reference|protocol|architecture|security|results|cli|signaling\/manifest)/, 15_000],
+    [/^/, 50_000],
+  ] as const;
+  for (const [pattern, most] of budgets) {
+    const chosen = [...pages.keys()].filter((file) => pattern.test(file));
+    const words = chosen.flatMap((file) => readFileSync(join(root, file), "utf8").match(/\S+/g) ?? []).length;
+    assert.ok(words <= most, `${pattern} has ${words} words.`);
+  }
 });
 
 test("headings have the anchors that GitHub gives them", () => {

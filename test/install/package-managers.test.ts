@@ -49,12 +49,10 @@ for (const [manager, command] of [
     const folder = plant(t, filesFor());
     // Yarn has a registry of its own, and would remember an earlier tarball of this version.
     const yarn = `${manager === "yarn@1" ? "YARN_REGISTRY" : "YARN_NPM_REGISTRY_SERVER"}=$(npm config get registry)`;
-    // As docs/install.md says.
-    const flags = manager === "yarn@1" ? "--ignore-engines" : "";
     const printed = await typeIn(
       folder,
       `export ${yarn} YARN_CACHE_FOLDER=${tools}/cache PATH=${tools}/node_modules/.bin:$PATH
-      ${command} add ${sdk} ${signaling} ${flags}
+      ${command} add ${sdk} ${signaling}
       ${command} run use`,
     );
     assert.match(printed, USED);

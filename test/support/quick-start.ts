@@ -9,14 +9,11 @@ import { waitForStats } from "./pages/visit.ts";
 import { typeIn } from "./project.ts";
 import { startTestOrigin } from "./test-origin.ts";
 
-const [section = ""] = /^## Quick start$.*?^## /ms.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
-const [install = "", prepare = "", server = ""] = Array.from(
-  section.matchAll(/```\w+\n(.*?)```/gs),
-  ([, text = ""]) => text.trim(),
+const [section = ""] =
+  /^## Quick start$.*?^## /ms.exec(readFileSync(join(root, "docs/site.md"), "utf8")) ?? [];
+const [prepare = "", server = ""] = Array.from(section.matchAll(/```\w+\n(.*?)```/gs), ([, text = ""]) =>
+  text.trim(),
 );
-
-/** The README's line that installs the tarballs. */
-export const INSTALL_LINE = install;
 
 /** Large enough to be marked. Decoders ignore what follows a JPEG's end. */
 export const PHOTO = Buffer.concat([
@@ -25,7 +22,7 @@ export const PHOTO = Buffer.concat([
 ]);
 
 /**
- * Types the README's steps in a project whose `dist` shows PHOTO, and serves that folder under `base`. A second visitor
+ * Types the steps of docs/site.md in a project whose `dist` shows PHOTO, and serves that folder under `base`. A second visitor
  * on a page that links to it must then get the image from the first.
  */
 export async function typeQuickStart(context: TestContext, folder: string, base = "/") {

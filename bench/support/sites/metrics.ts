@@ -14,7 +14,7 @@ export interface SiteFacts {
   readonly compressible?: string;
 }
 
-/** A ratio is absent where it would divide by next to nothing. bench/sites.md defines each field. */
+/** A ratio is absent where it would divide by next to nothing. bench/help/sites.txt defines each field. */
 export type Metrics = Readonly<Partial<Record<MetricName, number>>>;
 type MetricName =
   | "plainBytes"

@@ -149,7 +149,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
   });
 
   it("is answered by the ten lines of the documentation's bot, which ends by itself", async (context) => {
-    const page = readFileSync(join(root, "docs/sharing.md"), "utf8");
+    const page = readFileSync(join(root, "docs/rooms.md"), "utf8");
     const [, code] = /^## A bot$.*?^```js\n(.*?)\n```/ms.exec(page) ?? [];
     assert.ok(code && code.split("\n").length <= 10, code);
     const { ann, link } = await makeRoom(context);

@@ -10,7 +10,7 @@ import { PATIENT } from "./support/room-visit.ts";
 /** The README's lines as a page with the built module, and as one with the built script. */
 async function readmePages(signalUrl: string): Promise<Record<string, string>> {
   const readme = await readFile(new URL("../../../README.md", import.meta.url), "utf8");
-  const lines = /^## Rooms$.*?^```js\n(.*?)\n```/ms.exec(readme)?.[1] ?? "";
+  const lines = /^## Beyond video$.*?^```js\n(.*?)\n```/ms.exec(readme)?.[1] ?? "";
   assert.equal(lines.split("\n").length, 5);
   const code = lines.replace(/wss:\/\/[^"]+/, signalUrl);
   assert.notEqual(code, lines);

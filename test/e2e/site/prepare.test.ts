@@ -12,7 +12,7 @@ import { PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { root } from "../../../scripts/root.mjs";
 
-test("the README's quick start lets the visitors of a plain folder share an image", async (t) => {
+test("the site guide's quick start lets the visitors of a plain folder share an image", async (t) => {
   const folder = await projectWith(t, [], {
     "dist/index.html": '<!doctype html><title>Alps</title><img src="alps.jpg">',
     "dist/alps.jpg": PHOTO,
@@ -44,6 +44,6 @@ fullTest(
     await second.page.evaluate("Rivulet.controlled");
     await second.page.waitForFunction(shown);
     // The origin confirms the file with one byte.
-  assert.equal(site.log.bytes("/alps.jpg"), PHOTO.length + 1);
+    assert.equal(site.log.bytes("/alps.jpg"), PHOTO.length + 1);
   },
 );

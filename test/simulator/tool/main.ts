@@ -18,7 +18,10 @@ else if ("problem" in options) {
   console.log(
     `npm run sim -- SCENARIO [--seed N] [--peers N] [--pairs PERCENT] [--without RULES] [--out DIR], where SCENARIO is one of:\n${list}`,
   );
-  console.log("npm run sim -- ablation tries the engine without each of its tuning rules.");
+  console.log(`event also takes --origin MBIT and --up MBIT for the uplinks, --homes city|continent|far|mixed,
+  --hashes service|manifest, --scripts cdn|origin and --seconds N.
+npm run sim -- ablation [--without RULES] [--together] [--trials NAMES] [--seeds N] [--scale N] tries the engine
+  without each of its tuning rules.`);
   process.exitCode = 2;
 } else await simulate(options);
 

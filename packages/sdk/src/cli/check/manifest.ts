@@ -31,7 +31,7 @@ export function urlsOfPage(setup: Setup): { readonly marked: string[]; readonly 
 
 export async function checkManifest(setup: Setup): Promise<Found<SiteManifest>> {
   const { options } = setup;
-  if (!options.manifest) stop(skipped("No manifest. Pass --manifest or --playlist if the page uses one."));
+  if (!options.manifest) stop(skipped("The tag names no manifest. Pass --manifest if the page uses one."));
   if (isIpfs(options.manifest)) stop(skipped("IPFS content is not checked."));
   const url = new URL(options.manifest);
   const response = await fetchHashes(setup, url, "the manifest");

@@ -1,19 +1,18 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { projectWith, release, typeIn } from "#test/support/project.ts";
-import { INSTALL_LINE, PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
+import { PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
 
 async function project(
   context: TestContext,
   packages: readonly string[],
   files: Record<string, string | Uint8Array>,
 ) {
-  const folder = await projectWith(context, packages, files);
-  await typeIn(folder, `cp ${(await release()).folder}/* .\n${INSTALL_LINE}`);
-  return folder;
+  const { sdk, signaling } = await release();
+  return projectWith(context, [sdk, signaling, ...packages], files);
 }
 
-test("the README's quick start lets the visitors of a plain folder share an image", async (t) => {
+test("the site guide's quick start lets the visitors of a plain folder share an image", async (t) => {
   const files = {
     "dist/index.html": '<!doctype html><title>Alps</title><img src="alps.jpg">',
     "dist/alps.jpg": PHOTO,
@@ -21,7 +20,7 @@ test("the README's quick start lets the visitors of a plain folder share an imag
   await typeQuickStart(t, await project(t, [], files));
 });
 
-test("the README's quick start works after a Vite build for a subpath", async (t) => {
+test("the site guide's quick start works after a Vite build for a subpath", async (t) => {
   const folder = await project(t, ["vite@8"], {
     "index.html":
       '<!doctype html><title>Alps</title><img src="./alps.jpg"><script type="module" src="./main.js"></script>',
@@ -33,7 +32,7 @@ test("the README's quick start works after a Vite build for a subpath", async (t
   assert.equal(await page.evaluate("started"), true);
 });
 
-test("the README's quick start works after a VitePress build, which hydrates the page", async (t) => {
+test("the site guide's quick start works after a VitePress build, which hydrates the page", async (t) => {
   const folder = await project(t, ["vitepress@1"], {
     "docs/index.md": `# Alps
 

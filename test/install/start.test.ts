@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { read } from "#test/docs/pages.ts";
+import { freePort } from "#test/support/free-port.ts";
+import { waitForStats } from "#test/support/pages/visit.ts";
+import { projectWith, release, typeIn } from "#test/support/project.ts";
+import { program } from "../../scripts/setup/programs.mjs";
+import { keepRunning, visit } from "./support/running.ts";
+
+async function watchTogether(context: TestContext, url: string) {
+  const first = await visit(context, url);
+  await first.page.waitForFunction("document.querySelector('video').currentTime > 5");
+  const second = await visit(context, url);
+  await waitForStats(second, ({ peerBytes }) => peerBytes > 0, 60);
+  assert.deepEqual([...first.complaints(), ...second.complaints()], []);
+  return second;
+}
+
+test("docs/start.md works as printed, with this machine's ports and hosts", async (t) => {
+  const [site, local, server, proxy, stun] = await Promise.all(Array.from({ length: 5 }, () => freePort()));
+  const url = `http://localhost:${site}`;
+  const page = read("docs/start.md")
+    .replace(/8080|(127\.0\.0\.1:)?8787|3478/g, (port) =>
+      String({ 8080: site, 8787: local, 3478: stun }[port] ?? `127.0.0.1:${server}`),
+    )
+    .replace(/https:\/\/(www|cdn)\.example/g, url)
+    .replace("--from signal.example", `--from :${proxy}`)
+    .replace("/srv/video", "public/video")
+    .replace(/^ffmpeg/m, program("ffmpeg"))
+    .replace(/^caddy/m, `HOME=$PWD ${program("caddy")}`);
+  const blocks = Array.from(page.matchAll(/```(?:sh|html)\n(.*?)\n```/gs), ([, code = ""]) => code);
+  const next = () => blocks.shift() ?? assert.fail("The page has fewer steps.");
+
+  const folder = await projectWith(t, []);
+  await typeIn(folder, `cp ${(await release()).folder}/* .\n${next()}\n${next()}`);
+  const html = next();
+  writeFileSync(join(folder, "public/index.html"), html);
+  for (const line of next().split("\n")) await keepRunning(t, folder, line, /(http|ws):\/\/127/);
+  await t.test("on one machine, a second viewer takes bytes from the first", async (step) => {
+    await watchTogether(step, url);
+  });
+
+  await keepRunning(t, folder, `${next()} --port ${server}`, /ws:\/\//);
+  await keepRunning(t, folder, next(), /proxying/);
+  writeFileSync(join(folder, "public/index.html"), html.replace(`:${local}`, `:${proxy}`));
+  assert.match(await typeIn(folder, next()), /\b0 failed/);
+  const second = await watchTogether(t, url);
+  const headers = { authorization: `Bearer ${readFileSync(join(folder, "token"), "utf8").trim()}` };
+  assert.equal((await fetch(`http://localhost:${proxy}/status.json`, { headers })).status, 200);
+  await typeIn(folder, next());
+  await waitForStats(second, ({ peers }) => peers.length === 0, 60);
+  assert.deepEqual(blocks, []);
+});
