@@ -110,6 +110,13 @@ test("a site's own Service Worker is noticed, and the tag names it once it impor
   const sites = [
     ["sw.js", {}],
     [
+      "sw.js",
+      {
+        "index.html": `${PAGE}<script src="/register-service-worker.js"></script>`,
+        "register-service-worker.js": 'const url = "/sw.js"; navigator.serviceWorker.register(url)',
+      },
+    ],
+    [
       "index.service.worker.js",
       {
         "index.html": `${PAGE}<script src="a.js"></script><script>start({ worker: "index.service.worker.js" })</script>`,
@@ -196,7 +203,11 @@ test("--remove gives back the build byte for byte, but for a Service Worker that
 });
 
 test("--remove changes nothing while a page needs the scripts", async (t) => {
-  for (const html of ['<script src="/rivulet.js"></script>', '<img data-rivulet="/a.jpg">']) {
+  for (const html of [
+    '<script src="/rivulet.js"></script>',
+    '<script src="rivulet-hls.js?v=2"></script>',
+    '<img data-rivulet="/a.jpg">',
+  ]) {
     const folder = plant(t, { ...SITE, "own.html": PAGE + html });
     await prepare(folder);
     const before = snapshot(folder);
@@ -213,6 +224,11 @@ test("the summary says what a next page can save, or why that is nothing", async
     (await prepare(plant(t, { ...site, "sw.js": "" }))).stdout,
     /Saves +nothing.*Service Worker is off/,
   );
+});
+
+test("a data: URL is not searched for the paths of files", async (t) => {
+  const site = { ...SITE, "index.html": "<head>", "docs/b.htm": '<head><img src="data:,/a.jpg">' };
+  assert.match((await prepare(plant(t, site))).stdout, /Saves +nothing on a next page/);
 });
 
 fullTest("a site of thousands of files gets a split manifest, unless it asks for one file", async (t) => {

@@ -3,7 +3,7 @@ import { MIB } from "../../base/bytes.ts";
 import { routeKey } from "../../content/routes.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import { textOf } from "../prepare/html-page.ts";
-import { registrationsIn } from "../prepare/own-service-worker.ts";
+import { registrationsIn, withOwnUrl } from "../prepare/own-service-worker.ts";
 import { bounded } from "./bounded.ts";
 import { type Finding, optional, warning } from "./checklist.ts";
 import { missingAs } from "./http-client.ts";
@@ -31,8 +31,7 @@ async function loadOwn({ visitor, url: page }: Setup, names: readonly string[], 
 export async function ownWorkersOf(setup: Setup): Promise<URL[]> {
   const { html, base, visitor } = setup;
   const external = await loadOwn(setup, urlsOf(setup, html.all("script")));
-  // A script may register its own URL.
-  const texts = external.map(({ url, code }) => `"${url.pathname}"${code}`);
+  const texts = external.map(({ url, code }) => withOwnUrl(url.pathname, code));
   const code = [...html.all("script").map(textOf), ...texts].join("\n");
   const named = bounded(() => registrationsIn(code), visitor.http.timeoutMs, "Reading the page's scripts");
   const competing = named.flatMap(({ url, scope }) => {

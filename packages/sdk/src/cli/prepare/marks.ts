@@ -1,4 +1,5 @@
-import { attributeOf, type Element, type HtmlPage, locationOf } from "./html-page.ts";
+import { imageSources } from "../routes/html-references.ts";
+import { type Element, type HtmlPage, locationOf } from "./html-page.ts";
 
 /** Its value names the attribute that was added with it, so that a later run can remove both. */
 const MARK = "data-rivulet-auto";
@@ -41,14 +42,6 @@ function unmark(page: HtmlPage, element: Element): ReadonlyMap<string, string> {
 }
 
 export function countImages(page: HtmlPage, isLarge: IsLarge): number {
-  return page.all("img").filter((image) => {
-    const parts = image.parentNode?.nodeName === "picture" ? image.parentNode.childNodes : [image];
-    return parts.some((part) => "attrs" in part && urlsOf(part).some(isLarge));
-  }).length;
-}
-
-/** https://html.spec.whatwg.org/multipage/images.html#parsing-a-srcset-attribute */
-function urlsOf(element: Element): string[] {
-  const candidates = (attributeOf(element, "srcset") ?? "").matchAll(/([^\s,](?:\S*[^\s,])?)(\s[^,]*)?/g);
-  return [attributeOf(element, "src") ?? "", ...Array.from(candidates, ([, url = ""]) => url)];
+  const images = page.all("img").map((image) => imageSources(image).flatMap(({ srcset }) => srcset));
+  return images.filter((candidates) => candidates.some(([url]) => isLarge(url))).length;
 }

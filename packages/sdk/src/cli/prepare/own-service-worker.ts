@@ -20,6 +20,11 @@ const LIKELY_NAME =
   /["'`]((?:[\w./-]{0,200}service[-_.]?worker[\w.-]*|(?:[\w./-]{0,200}\/)?sw)\.m?js)["'`?]/gi;
 export const MAX_SCRIPT_BYTES = 16 * MIB;
 
+/** A script that reads its own URL may register it, as `coi-serviceworker.js` does. */
+export function withOwnUrl(url: string, code: string): string {
+  return /currentScript\??\.src/.test(code) ? `"${url}"${code}` : code;
+}
+
 /** Where a call's URL is computed, every string that is named like a Service Worker counts. */
 export function registrationsIn(code: string): { url: string; scope: string | undefined }[] {
   const calls = [...code.matchAll(REGISTRATION)];
@@ -45,8 +50,7 @@ export async function findOwnServiceWorkers(
     let code = "";
     for (const script of page.all("script")) {
       const source = attributeOf(script, "src");
-      // A script may register its own URL.
-      code += source === undefined ? textOf(script) : `"${source}"${await read(urls.fileOf(source))}`;
+      code += source === undefined ? textOf(script) : withOwnUrl(source, await read(urls.fileOf(source)));
     }
     for (const { url, scope } of registrationsIn(code)) {
       const path = urls.fileOf(url) ?? "";
@@ -56,7 +60,7 @@ export async function findOwnServiceWorkers(
   for (const path of files.keys()) if (USUAL_NAME.test(path) && !scopes.has(path)) scopes.set(path, "");
   const workers: OwnServiceWorker[] = [];
   for (const [path, scope] of scopes) {
-    const code = (await read(path)).replace(/^\s*\/\/.*$/gm, "");
+    const code = (await read(path)).replace(/^[ \t\ufeff]*\/\/.*$/gm, "");
     workers.push({ path, scope, importsRivulet: /["'`/]rivulet-sw\.js/.test(code) });
   }
   return workers.sort((a, b) => b.scope.length - a.scope.length);

@@ -1,3 +1,4 @@
+import { basename } from "node:path/posix";
 import { RivuletError } from "../../base/errors.ts";
 import { attributeOf, type Element, formatAttributes, type HtmlPage } from "./html-page.ts";
 import { countImages, replaceMarks } from "./marks.ts";
@@ -5,6 +6,7 @@ import type { OwnServiceWorker } from "./own-service-worker.ts";
 import { PageHead } from "./page-head.ts";
 import { PagePolicy } from "./page-policy.ts";
 import { PageUrls } from "./page-urls.ts";
+import { SITE_SCRIPT } from "./scripts.ts";
 
 export interface SiteSetup {
   /** The URL of the site's folder, or its path; undefined for relative URLs. */
@@ -88,10 +90,17 @@ export function restorePage(page: HtmlPage, path: string): PreparedPage {
   const { earlier, byHand } = tagsIn(page);
   const isDependent = (element: Element) =>
     attributeOf(element, "data-rivulet") || attributeOf(element, "data-rivulet-srcset");
-  if (byHand || page.elements.some(isDependent)) {
-    const advice = byHand
-      ? "a Rivulet tag that you wrote. Remove it"
-      : "data-rivulet in place of src. Change it back";
+  // Such as `rivulet-hls.js`, which a player's code calls.
+  const needed = page
+    .all("script")
+    .filter((script) => !earlier.includes(script))
+    .map((script) => basename(attributeOf(script, "src")?.replace(/[?#].*/s, "") ?? ""))
+    .find((name) => SITE_SCRIPT.test(name));
+  if (byHand || needed || page.elements.some(isDependent)) {
+    const advice =
+      byHand || needed
+        ? `a tag for ${needed ?? "Rivulet"} that you wrote. Remove it with the code that uses it`
+        : "data-rivulet in place of src. Change it back";
     throw new RivuletError("file-unwritable", `"${path}" has ${advice}, and run this again.`);
   }
   new PageHead(page, earlier);

@@ -56,7 +56,7 @@ ${describeOptions(ARGUMENTS)}
     const given = onlyOne(positionals, "folder");
     if (!given) throw badOption("Missing folder: rivulet prepare DIR --signal URL.");
     const options = await readSiteOptions(given, values);
-    const { directory, scripts, omit, output } = options;
+    const { directory, scripts, output } = options;
     const bar = openBar(terminal.stderr);
     const onPage = (done: number, total: number) => bar.show(done, total, `${done} of ${total} pages`);
     const site = await prepareSite({ ...options, onPage }).finally(bar.stop);
@@ -69,14 +69,7 @@ ${describeOptions(ARGUMENTS)}
     const cache = values["no-cache"] ? undefined : await HashCache.open(directory);
     const splitAbove = values["no-split"] ? undefined : values.split ? 0 : SPLIT_ABOVE_FILES;
     const progress = isInteractive(terminal.stderr) && terminal.stderr;
-    const manifest = await buildManifest({
-      ...options,
-      omit,
-      cache,
-      splitAbove,
-      progress,
-      hasPartsFolder: true,
-    });
+    const manifest = await buildManifest({ ...options, cache, splitAbove, progress, hasPartsFolder: true });
     const [isManifestChanged] = await Promise.all([saveManifest(output, manifest), cache?.save()]);
 
     const outcome = { directory: given, site, manifest, isManifestChanged, scripts: scripts.size };

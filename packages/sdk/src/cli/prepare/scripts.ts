@@ -7,7 +7,7 @@ import { RETIRING_WORKER } from "./retiring-worker.ts";
 const DIST_FOLDERS = ["./", "../", "../../../dist/"];
 
 /** Rooms, calls and shares need neither the tag nor a manifest. */
-const SITE_SCRIPT = /^rivulet(?!-(room|call|share-worker)\.js)(-[\w-]+)?\.js$/;
+export const SITE_SCRIPT: RegExp = /^rivulet(?!-(room|call|share-worker)\.js)(-[\w-]+)?\.js$/;
 
 /** This release's `rivulet.js` and the scripts that go with it, by name. */
 export async function readScripts(): Promise<ReadonlyMap<string, Buffer>> {

@@ -54,10 +54,14 @@ export function pageReferences(page: HtmlPage): References {
   };
 }
 
-function imageOf(image: Element): RouteFile | undefined {
+export function imageSources(image: Element): ImageSource[] {
   const siblings = image.parentNode?.nodeName === "picture" ? image.parentNode.childNodes : [];
   const alternatives = siblings.filter((node): node is Element => node.nodeName === "source");
-  const sources = [...alternatives, image].flatMap(sourceOf);
+  return [...alternatives, image].flatMap(sourceOf);
+}
+
+function imageOf(image: Element): RouteFile | undefined {
+  const sources = imageSources(image);
   const [first] = sources;
   return first?.media || first?.srcset[1] ? sources : first?.srcset[0]?.[0];
 }

@@ -123,7 +123,8 @@ export class SiteGraph {
   /** The path that a URL names, with its query; empty for none. An absolute URL names its longest known suffix. */
   #find(written: string, base: string, among: Paths): string {
     const url = parseUrl(written, base);
-    if (!url || (this.#host && ![this.#host, "site.invalid"].includes(url.host))) return "";
+    // A `data:` URL has no host, and may have thousands of slashes.
+    if (!url?.host || (this.#host && ![this.#host, "site.invalid"].includes(url.host))) return "";
     const path = normalizePath(url.pathname);
     const suffixes = Array.from(path.matchAll(/\//g), ({ index }) => path.slice(index + 1));
     const found = (url.href.startsWith(ROOT) ? suffixes.slice(1, 2) : suffixes).find((one) => among.has(one));
