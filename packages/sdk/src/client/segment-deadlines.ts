@@ -70,6 +70,8 @@ export class SegmentDeadlines {
     const isOriginFull =
       originMs > SLOW_ORIGIN_MS && swarm.isSharing(now) && swarm.measured > PEERS_SHARE * originRate;
     if (isOriginFull) return Math.min(MAX_WAIT_MS, Math.max(budgetMs, originMs));
+    // Peers that are known to be too slow would upload what the origin then sends as well.
+    if (swarm.measured > 0 && (lengthBytes * second) / swarm.measured > budgetMs) return 0;
     return isJoining ? Math.min(budgetMs, dueInMs - JOINING_MARGIN * originMs - JOINING_RESERVE_MS) : 0;
   }
 }
