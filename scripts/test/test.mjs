@@ -7,6 +7,7 @@ import { ensureBuilt, ensureInstalled, ensureTestPackages, TEST_PACKAGES } from 
 import { ensureProgram } from "../setup/programs.mjs";
 import { endAll, runChild } from "./child.mjs";
 import { compileTests, findTests } from "./files.mjs";
+import { PART_NAMES, partOf } from "./parts.mjs";
 import { isBrowserTest, STAGES } from "./stages.mjs";
 
 const USAGE = `Usage: npm test [-- [OPTION…] [PATH…]]
@@ -15,6 +16,7 @@ Without a PATH all stages run. A PATH selects the tests of a file or folder, or 
 
   --full        also the long scenarios: many seeds, large simulations and files, every player format,
                 older versions of players and clients, the deployment recipes, and the install stage
+  --part NAME   a part of --full: ${PART_NAMES.join(", ")}
   --only STAGE  one of ${STAGES.map(({ name }) => name).join(", ")}; may be repeated
   --verbose     print each test with its duration and output
 
@@ -51,12 +53,12 @@ try {
 }
 
 async function runAll() {
-  const isWhole = request.paths.length === 0;
+  const isWhole = request.paths.length === 0 && (request.part ?? "rest") === "rest";
   const stages = STAGES.filter(({ name, isFull }) =>
     request.only.length > 0 ? request.only.includes(name) : !isFull || request.full || !isWhole,
   );
-  const files = findTests(request.paths, request.full).filter((file) =>
-    stages.some(({ takes }) => takes?.(file)),
+  const files = findTests(request.paths, request.full).filter(
+    (file) => stages.some(({ takes }) => takes?.(file)) && (!request.part || partOf(file) === request.part),
   );
   if (!isWhole && files.length === 0)
     throw new SetupError(`No test file's path contains "${request.paths}".`);
@@ -168,7 +170,10 @@ function readArguments(args) {
     if (args[i] === "--verbose") found.verbose = true;
     else if (args[i] === "--full") found.full = true;
     else if (args[i] === "--help") finish(USAGE, 0);
-    else if (args[i] === "--only") {
+    else if (args[i] === "--part") {
+      Object.assign(found, { full: true, part: args[++i] });
+      if (!PART_NAMES.includes(found.part)) finish(`--part takes one of: ${PART_NAMES.join(", ")}.`, 2);
+    } else if (args[i] === "--only") {
       const name = args[++i];
       if (!names.includes(name)) finish(`--only takes one of: ${names.join(", ")}.`, 2);
       found.only.push(name);
