@@ -60,11 +60,9 @@ test("a download of four times the store's quota takes flat memory, outlives its
   t.after(() => server.close());
   const origin = await startTestOrigin({ root: dist, mounts: { "/files/": root } });
   t.after(() => origin.close());
-  origin.files.set(
-    "/rivulet.json",
-    text((await buildManifest({ directory: root, base: `${origin.url}/files/` })).text),
-  );
-  const tag = `<script src="/rivulet.js" data-signal="${server.url}" data-manifest="/rivulet.json" data-worker="/rivulet-sw.js"></script>`;
+  // On disk, so that it is not older than its files.
+  await writeFile(join(root, "rivulet.json"), (await buildManifest({ directory: root })).text);
+  const tag = `<script src="/rivulet.js" data-signal="${server.url}" data-manifest="/files/rivulet.json" data-worker="/rivulet-sw.js"></script>`;
   origin.files.set("/page.html", text(`<!doctype html>${tag}`));
 
   // Each has a browser's default context, as others keep IndexedDB in memory.

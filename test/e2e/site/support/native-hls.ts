@@ -100,11 +100,11 @@ export class NativeViewer {
     this.console = lines;
   }
 
-  /** Waits for the Service Worker and the engine. */
+  /** Starts the engine, and waits for the Service Worker. */
   async ready(): Promise<this> {
+    await this.page.evaluate(() => (window as unknown as PageWindow).Rivulet.current.ready);
     await waitFor(() => this.page.evaluate(() => navigator.serviceWorker.controller !== null));
     await controlled(this.page);
-    await this.page.evaluate(() => (window as unknown as PageWindow).Rivulet.current.ready);
     return this;
   }
 
