@@ -18,7 +18,9 @@ async function replicated(t: TestContext) {
   const first = await redisFor(t);
   const second = await replicaOf(t, first);
   await waitFor(async () => (await first.send("INFO", "replication")).includes("state=online"));
-  const promoted = () => waitFor(async () => (await second.send("ROLE")).startsWith('["master"'));
+  // Sentinel closes all connections of the replica that it promotes, this one too.
+  const promoted = () =>
+    waitFor(async () => (await second.send("ROLE").catch(String)).startsWith('["master"'));
   return { first, second, promoted };
 }
 

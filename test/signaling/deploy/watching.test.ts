@@ -17,11 +17,18 @@ function metricsIn(text: string): Set<string> {
 
 /** The metrics of a server that runs every service. */
 async function scrape(t: TestContext): Promise<string> {
-  const folder = plant(t, { "policy.json": "{}", "groups.json": '{ "berlin": {} }' });
+  const folder = plant(t, {
+    "policy.json": "{}",
+    "credentials.json": "{}",
+    "groups.json": '{ "berlin": {} }',
+  });
   const options = {
     policyFile: join(folder, "policy.json"),
     siteGroupsFile: join(folder, "groups.json"),
     origins: ["https://cdn.example"],
+    manifestCredentialsFile: join(folder, "credentials.json"),
+    manifestRequireToken: true,
+    tokenSecret: "s".repeat(32),
     stunPort: 0,
     stunListen: ["127.0.0.1"],
   };
