@@ -1,13 +1,29 @@
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { createServer, type Server } from "node:net";
 
-/** A port of 127.0.0.1 that was free a moment ago, for a program that cannot choose one by itself. */
+/** Below the ephemeral ports, one of which the system could give to another socket before the program has started. */
+const FIRST_PORT = 11_000;
+const PORTS = 4000;
+
+/** A free port of 127.0.0.1, for a program that cannot choose one by itself. */
 export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  if (address === null || typeof address === "string") throw new Error("The port has no number.");
-  server.close();
-  await once(server, "close");
-  return address.port;
+  for (let attempt = 0; attempt < PORTS; attempt++) {
+    const port = FIRST_PORT + randomInt(PORTS);
+    // A second port stays open until this process ends, so that no other test gets the first.
+    const claim = await listenOn(port + PORTS);
+    const probe = claim?.unref() && (await listenOn(port));
+    if (!probe) continue;
+    await once(probe.close(), "close");
+    return port;
+  }
+  throw new Error("No port is free.");
+}
+
+function listenOn(port: number): Promise<Server | undefined> {
+  const server = createServer().listen(port, "127.0.0.1");
+  return once(server, "listening").then(
+    () => server,
+    () => undefined,
+  );
 }

@@ -182,6 +182,6 @@ fullTest("a site that lacks the overlay's script is told so once, and keeps work
     const viewer = await stage.open("/lacking.html");
     assertRight(stage, await fetchAll(viewer, [NAME]));
     await waitFor(() => viewer.page.evaluate(`Rivulet.current.state === "${state}"`));
-    assert.equal(viewer.console.filter((line) => line.includes("serve rivulet-network.js beside")).length, 1);
+    assert.equal(viewer.console.filter((line) => /rivulet-network.js\S* did not load/.test(line)).length, 1);
   }
 });
