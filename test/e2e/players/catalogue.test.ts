@@ -50,7 +50,8 @@ async function openCatalogue(t: TestContext) {
 
 test("one tag serves a catalogue, and the service hashes only the title that two viewers watch", async (t) => {
   const { open, play, fetched, titleBytes } = await openCatalogue(t);
-  const first = await open();
+  // A late engine hashes its held segments only when the second viewer comes, who outruns that on loopback.
+  const first = await open('data-engine-start="eager"');
   await play(first, 742);
   await watch(first);
   await waitForStats(first, ({ originBytes }) => originBytes >= titleBytes);
