@@ -111,26 +111,35 @@ fullTest("native HLS in a shadow root is measured, with the decoders' bit rate",
   assertBetween(bitrate, actual / 2, actual * 2);
 });
 
-fullTest(
-  "of two instances only one counts an element, and nothing from before consent is counted",
-  async (t) => {
+for (const [engine, then] of [
+  ["without", "true"],
+  ["with", "Rivulet.current.ready"],
+])
+  fullTest(`a start from before consent is not counted, ${engine} an engine`, async (t) => {
     const stage = await openQualityStage(t);
     const { page } = await stage.visit(`${TAG.replace("></", ' data-consent="required"></')}
-    <video id="early" muted autoplay loop src="${CDN}/whole.mp4"></video>
-    <video id="given" muted src="${CDN}/whole.mp4"></video>
+    <video id="early" muted autoplay loop src="${CDN}/whole.mp4"></video>`);
+    await until(page, "early.played.length > 0 && early.currentTime > 0.5");
+    await page.evaluate(`Rivulet.allow(); ${then}`);
+    assert.equal((await readUntil(page, ({ playedMs }) => playedMs > 0)).starts, 0);
+  });
+
+fullTest("of two instances, only the one that was given an element counts it", async (t) => {
+  const stage = await openQualityStage(t);
+  const { page } = await stage.visit(`${TAG}<video id="given" muted></video>
     <script type="module">
       import { Rivulet } from "/index.js";
+      await window.Rivulet.current.ready;
       window.other = new Rivulet({ signal: "wss://signal.example" });
       other.measure(given, { bitrate: () => 123 });
+      given.src = "${CDN}/whole.mp4";
+      given.play();
     </script>`);
-    await until(page, "window.other && early.played.length > 0 && early.currentTime > 0.5");
-    await page.evaluate("Rivulet.allow(); given.play()");
-    await until(page, "other.stats.quality.playedMs > 0");
-    const tags = await readUntil(page, ({ playedMs }) => playedMs > 0);
-    assert.equal(tags.starts, 0);
-    assert.deepEqual(
-      await page.evaluate("[other.stats.quality.starts, other.stats.quality.bitrate]"),
-      [1, 123],
-    );
-  },
-);
+  await until(page, "given.currentTime > 0.5");
+  const { starts, playedMs } = await read(page);
+  assert.deepEqual([starts, playedMs], [0, 0]);
+  assert.deepEqual(
+    await page.evaluate("[other.stats.quality.starts, other.stats.quality.bitrate]"),
+    [1, 123],
+  );
+});

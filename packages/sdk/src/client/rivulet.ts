@@ -304,7 +304,7 @@ export class Rivulet {
    */
   measure(media: HTMLMediaElement, player?: PlayerState): void {
     checkMeasured(media, player);
-    this.#qualityReader?.measure(media, player);
+    this.#qualityReader?.measure(media, player ?? {});
   }
 
   /** Adds what another tab has measured to `stats.quality`. */

@@ -103,8 +103,6 @@ export class Site {
       },
       () => this.#onQuality?.(),
     );
-    // What happened before the visitor's consent is never reported.
-    if (visit.siteOptions.consent && visit.plugins.length === 0) reader?.take();
     for (const plugin of visit.plugins) plugin.close();
     if (reader) visit.quality = reader;
     return reader;

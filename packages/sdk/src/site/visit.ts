@@ -47,6 +47,8 @@ export class Visit extends VisitState implements TabEnvironment {
   /** Call it with the visitor's consent. `mayWait`: false where the page needs the engine even without a peer. */
   start(mayWait: boolean): void {
     this.hasConsent = true;
+    // A video's start from before the visitor's consent is never reported.
+    for (const start of this.media.seen.values()) if (start.playingMs) delete start.sinceMs;
     if (this.isWanted || this.page.signal.aborted) this.wake();
     else if (mayWait) this.#wait();
     else this.#wakeAfterFirstFrame();
@@ -106,7 +108,7 @@ export class Visit extends VisitState implements TabEnvironment {
     if (this.hasConsent) this.#count("not-listed", bytes);
   }
 
-  measure(media: HTMLMediaElement, player?: PlayerState): void {
+  measure(media: HTMLMediaElement, player: PlayerState = {}): void {
     this.hasPlayer = true;
     this.quality.measure(media, player);
   }

@@ -11,7 +11,7 @@ export interface QualityReader {
   readonly reported?: QualityStats | undefined;
   /** All since the last call, up to this moment. */
   take(): QualityStats;
-  /** Measures an element, for this reader alone. */
+  /** Measures an element; with `player`, for this reader alone. */
   measure(media: HTMLMediaElement, player?: PlayerState): void;
   close(): void;
 }
@@ -86,7 +86,7 @@ export class PageQuality {
       },
       measure: (media, player) => {
         if (!this.#accounts.has(account)) return;
-        this.#owners.set(media, account);
+        if (player) this.#owners.set(media, account);
         this.measure(media, player);
       },
       close: () => {
