@@ -82,7 +82,9 @@ export function generateSite(seed: number, mostBytes: number): GeneratedFile[] {
 
 /** Text compresses to about a third. */
 function content(random: Random, length: number, isText: boolean): Uint8Array {
-  return new Uint8Array(length).map(() => random.below(isText ? 4 : 256));
+  const bytes = new Uint8Array(length);
+  for (let at = 0; at < length; at++) bytes[at] = random.below(isText ? 4 : 256);
+  return bytes;
 }
 
 /** It begins as the listed file does. */
@@ -91,5 +93,6 @@ function changedVersion(bytes: Uint8Array, trouble: GeneratedFile["trouble"], ra
   const changed = new Uint8Array(bytes.length + (trouble === "longer" ? 1 + random.below(99_999) : 0));
   changed.set(bytes);
   const from = 1100 + random.below(bytes.length - 1100);
-  return trouble === "longer" ? changed : changed.map((byte, at) => (at < from ? byte : byte ^ 1));
+  if (trouble !== "longer") for (let at = from; at < bytes.length; at++) changed[at] = (bytes[at] ?? 0) ^ 1;
+  return changed;
 }
