@@ -108,6 +108,21 @@ describe("IndexedDbStore, sparing the disk", () => {
     await store.close();
   });
 
+  it("settles all puts of a transaction before the next one ends, although more keep coming", async () => {
+    const store = await openQuietly({ name: newDatabase(), quotaBytes: 100_000 });
+    const { transaction } = IDBDatabase.prototype;
+    let writes = 0;
+    const value = function (this: IDBDatabase, ...args: Parameters<typeof transaction>) {
+      if (args[1] === "readwrite" && ++writes < 20) void store.put(hashOf(100 + writes), piece(writes, 100));
+      return transaction.apply(this, args);
+    };
+    await replacing(IDBDatabase.prototype, { member: "transaction", value }, async () => {
+      await Promise.all(Array.from({ length: 20 }, (_, n) => store.put(hashOf(n), piece(n, 100))));
+      equal(Math.max(writes, 2), 2);
+    });
+    await store.close();
+  });
+
   it("reads a piece once, however many ask for it and however often", async () => {
     const name = newDatabase();
     const before = await openQuietly({ name });

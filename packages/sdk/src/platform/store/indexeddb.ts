@@ -61,6 +61,8 @@ export class IndexedDbStore implements PieceStore {
   readonly #reads = new Map<string, Promise<Uint8Array | undefined>>();
   /** Everything that changes the index runs here, one after another. */
   readonly #serially = sequence();
+  /** Callers share it. With a turn for each, a download faster than the disk would queue them, and their bytes, without limit. */
+  #nextWrite: Promise<void> | undefined;
   #refreshedAt = 0;
   #pausedUntil = 0;
   #pauseMs = FIRST_PAUSE_MS;
@@ -181,7 +183,8 @@ export class IndexedDbStore implements PieceStore {
     if (this.#isPaused) return;
     this.#pending.delete(hash);
     this.#pending.set(hash, write);
-    await this.#serially(() => this.#write());
+    this.#nextWrite ??= this.#serially(() => this.#write());
+    await this.#nextWrite;
   }
 
   /** Reads the index again, deletes incomplete pieces, and evicts pieces when the store is over its quota. */
@@ -201,6 +204,7 @@ export class IndexedDbStore implements PieceStore {
   async #write(): Promise<void> {
     clearTimeout(this.#useTimer);
     this.#useTimer = undefined;
+    this.#nextWrite = undefined;
     const batch = new Map(this.#pending);
     const changes = new Map<IDBValidKey, unknown>();
     for (const [hash, { bytes, isOversized }] of batch) {
