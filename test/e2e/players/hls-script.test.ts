@@ -91,7 +91,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       assert.deepEqual(await outcome(first), { ended: true, errors: [] });
       assert.equal(segmentBytes(await stats(first)).originBytes, mediaBytes(stage, SEGMENTS));
       const line = await first.page.evaluate("Object.keys(window.Rivulet.current.line).join()");
-      assert.equal(line, "bytesPerSecond,firstByteMs", "two scripts have the same names for it");
+      assert.equal(line, "bytesPerSecond,firstByteMs,hasPeers", "two scripts have the same names for it");
 
       const second = await openHeld("/script.html");
       assert.deepEqual(await outcome(second), { ended: true, errors: [] });
