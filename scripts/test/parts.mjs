@@ -1,16 +1,15 @@
-// `--full` in parts. A test belongs to the first part that matches its path, so together they run each test once.
+// `--full` runs these parts in order, and `--part` one of them. A test belongs to the last part that matches its path.
 const PARTS = {
-  simulator: /^test\/simulator\//,
-  differential: /differential/,
-  site: /^test\/e2e\/site\//,
-  players: /^test\/e2e\/players\//,
-  pages: /^test\/e2e\//,
-  install: /^test\/install\//,
-  rest: /^/,
+  base: "test/",
+  pages: "test/e2e/",
+  players: "test/e2e/players/",
+  site: "test/e2e/site/",
+  simulator: "test/simulator/",
+  install: "test/install/",
 };
 
 export const PART_NAMES = Object.keys(PARTS);
 
 export function partOf(file) {
-  return PART_NAMES.find((name) => PARTS[name].test(file));
+  return PART_NAMES.findLast((name) => file.startsWith(PARTS[name]));
 }

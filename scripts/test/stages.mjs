@@ -31,7 +31,13 @@ export const STAGES = [
   {
     name: "unit",
     takes: (file) => !isBrowserTest(file) && !isPageTest(file) && !isInstallTest(file),
-    command: (tests, folder) => nodeTest(writeRuns(longestFirst(tests), folder, processOf)),
+    command: (tests, folder) =>
+      nodeTest(
+        // A single folder would leave the other cores idle.
+        new Set(tests.map(processOf)).size === 1
+          ? writeQueue(tests, folder, CORES)
+          : writeRuns(longestFirst(tests), folder, processOf),
+      ),
   },
   {
     // What only a browser has, such as IndexedDB. They run in it, so that all of them need one.

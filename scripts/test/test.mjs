@@ -53,7 +53,7 @@ try {
 }
 
 async function runAll() {
-  const isWhole = request.paths.length === 0 && (request.part ?? "rest") === "rest";
+  const isWhole = request.paths.length === 0 && (request.part ?? "base") === "base";
   const stages = STAGES.filter(({ name, isFull }) =>
     request.only.length > 0 ? request.only.includes(name) : !isFull || request.full || !isWhole,
   );
@@ -65,14 +65,29 @@ async function runAll() {
   // Whole pages and command lines are tested as they are shipped.
   if (!isWhole || !stages.some(({ name }) => name === "build")) ensureBuilt();
   const tests = await prepare(files);
-  for (const group of parallelGroups(stages.filter(({ takes }) => takes || isWhole))) {
+  if (isWhole) await runStages(stages.filter(({ takes }) => !takes));
+  const testing = stages.filter(({ takes }) => takes);
+  if (request.full) await runParts(testing, tests);
+  else await runStages(testing, tests);
+  if (totals.notRun > 0)
+    console.log(`\n${totals.notRun} test file(s) did not run, because the programs named above are missing.`);
+  finish("", totals.failed > 0 ? 1 : totals.notRun > 0 ? 3 : 0);
+}
+
+async function runParts(stages, tests) {
+  for (const part of PART_NAMES) {
+    const own = tests.filter(({ file }) => partOf(file) === part);
+    if (own.length > 0) console.log(`\nPart: ${part}`);
+    await runStages(stages, own);
+  }
+}
+
+async function runStages(stages, tests) {
+  for (const group of parallelGroups(stages)) {
     await Promise.all(group.map((stage) => runStage(stage, tests)));
     // The handler above ends the program once everything is cleared away.
     if (isInterrupted) await new Promise(() => {});
   }
-  if (totals.notRun > 0)
-    console.log(`\n${totals.notRun} test file(s) did not run, because the programs named above are missing.`);
-  finish("", totals.failed > 0 ? 1 : totals.notRun > 0 ? 3 : 0);
 }
 
 /** One list for each group of stages that run at the same time. */
