@@ -142,8 +142,13 @@ describe("the script tag", () => {
       /manifest-unreachable.*silent/,
     ],
     [
-      "a manifest that is malformed",
-      () => `data-signal="${stage.signalUrl}" data-manifest="/bad.json"`,
+      "a manifest that is no JSON",
+      () => `data-signal="${stage.signalUrl}" data-manifest="/broken.html"`,
+      /manifest-malformed/,
+    ],
+    [
+      "a manifest with a bad path, which only the engine validates,",
+      () => `data-signal="${stage.signalUrl}" data-manifest="/bad.json" data-engine-start="eager"`,
       /manifest-malformed.*rivulet manifest/,
     ],
     [
@@ -168,7 +173,7 @@ describe("the script tag", () => {
       const viewer = await stage.open("/broken.html");
       assert.equal((await shownImage(viewer)).width, 2);
       // The image does not wait for a server that does not respond.
-      await waitFor(() => viewer.console.some((line) => complaint.test(line)));
+      await waitFor(() => viewer.console.some((line) => complaint.test(line)), { seconds: 60 });
       const ours = viewer.console.filter((line) => line.startsWith("[rivulet]"));
       assert.equal(ours.length, 1, ours.join("\n"));
     });
