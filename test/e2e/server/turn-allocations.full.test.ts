@@ -52,9 +52,16 @@ function mockNetwork(network: Network, hasDirectRoute: boolean): void {
         );
     }
 
+    override async setLocalDescription(description?: RTCLocalSessionDescriptionInit): Promise<void> {
+      await super.setLocalDescription(description);
+      if (this.localDescription?.type === "answer") await this.gathered();
+    }
+
     override async setRemoteDescription(description: RTCSessionDescriptionInit): Promise<void> {
       if (description.type === "answer") await this.gathered();
-      await super.setRemoteDescription(description);
+      // An answer that has waited for gathering repeats the trickled candidates.
+      const sdp = description.sdp?.replace(/^a=candidate.*\r\n/gm, "") ?? "";
+      await super.setRemoteDescription({ type: description.type, sdp });
     }
 
     override async addIceCandidate(candidate?: RTCIceCandidateInit | null): Promise<void> {

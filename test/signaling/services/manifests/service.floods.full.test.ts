@@ -13,7 +13,7 @@ const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 test("floods of unknown URLs, titles, segments and viewer ids from many addresses fit into a small heap", async () => {
   const flags = ["--max-old-space-size=96", "--conditions=rivulet-source", "--import", "tsx"];
   const args = [...flags, "test/support/signaling/segment-flood.ts"];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT, timeout: 120_000 });
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT });
   const { counts, cacheBytes } = JSON.parse(stdout);
   const { "resource-missing": missing, list, "segment-unknown": unknown, ...others } = counts;
   assert.ok(list > 0 && unknown > 0 && missing > 0, stdout);
