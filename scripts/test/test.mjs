@@ -53,7 +53,7 @@ try {
 }
 
 async function runAll() {
-  const isWhole = request.paths.length === 0 && (request.part ?? "base") === "base";
+  const isWhole = request.paths.length === 0 && (request.part ?? "rest") === "rest";
   const stages = STAGES.filter(({ name, isFull }) =>
     request.only.length > 0 ? request.only.includes(name) : !isFull || request.full || !isWhole,
   );
