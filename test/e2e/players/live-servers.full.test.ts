@@ -10,9 +10,10 @@ import { broadcast, MEDIAMTX, NGINX_RTMP } from "./support/live-servers.ts";
 const ROOT = new URL("../../../", import.meta.url);
 const [, TAGS = ""] = /```html\n(.*?)```/s.exec(readFileSync(new URL("docs/video.md", ROOT), "utf8")) ?? [];
 
-for (const [name, server, seconds, share] of [
-  ["MediaMTX", MEDIAMTX, 45, 0.5],
-  ["nginx-rtmp", NGINX_RTMP, 90, 0.65],
+for (const [name, server, seconds, share, config] of [
+  // Its hold-back of 0.5 s leaves no time to wait for a peer: only viewers who happen to start late or stall would share.
+  ["MediaMTX, at a target latency of 2 s,", MEDIAMTX, 45, 0.5, { liveSyncDuration: 2 }],
+  ["nginx-rtmp", NGINX_RTMP, 90, 0.65, {}],
 ] as const)
   test(`four viewers of ${name} take ${100 * share} % from peers, counted from their first request`, async (t) => {
     const playlist = await broadcast(t, server);
@@ -24,7 +25,7 @@ for (const [name, server, seconds, share] of [
     });
     const page = `<video muted autoplay></video>${TAGS.replace("wss://signal.example", signaling.url)}
       <script>
-        const hls = new Hls();
+        const hls = new Hls(${JSON.stringify(config)});
         let stalls = 0;
         hls.on(Hls.Events.ERROR, (_, { details }) => { stalls += details === "bufferStalledError"; });
         hls.loadSource("${playlist}");
@@ -52,6 +53,9 @@ for (const [name, server, seconds, share] of [
     const stalls = await Promise.all(viewers.map(({ page }) => page.evaluate("stalls")));
     const figures = `${(peer / (peer + origin)).toFixed(2)} from peers: ${peer} bytes, ${origin} from the origin, ${hashed} hashed; stalls: ${stalls}`;
     t.diagnostic(figures);
+    t.diagnostic(
+      `latencies: ${await Promise.all(viewers.map(({ page }) => page.evaluate("hls.latency.toFixed(1)")))} s`,
+    );
     t.diagnostic(JSON.stringify(all.map(({ originReasons }) => originReasons)));
     assert.ok(peer >= share * (peer + origin), figures);
     assert.ok(hashed < peer, figures);
