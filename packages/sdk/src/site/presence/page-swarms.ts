@@ -1,5 +1,6 @@
 import { toHex } from "../../base/bytes.ts";
 import type { ContentId } from "../../base/ids.ts";
+import { LAZY_START_MS } from "../../client/deadlines.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { canonicalNames, TOKEN } from "../../client/streams/canonical-names.ts";
@@ -16,7 +17,7 @@ type Listing = (url: string) => boolean;
 
 /**
  * Finds the swarms that the engine would join for this page. Manifests are not validated here, since no byte is taken by
- * them. Where one is missing, too large or malformed, a method rejects, and the engine can say why.
+ * them. Where one is missing, late, too large or malformed, a method rejects, and the engine can say why.
  */
 export class PageSwarms {
   /** By the page's own manifest. */
@@ -72,7 +73,10 @@ export class PageSwarms {
 
   /** Joins the swarm of a manifest. */
   async load(url: string): Promise<[Listing, ContentId]> {
-    const response = await fetch(marked(url));
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(), LAZY_START_MS);
+    const response = await fetch(marked(url), { signal: timeout.signal });
+    clearTimeout(timer);
     const bytes = new Uint8Array(await response.arrayBuffer());
     if (bytes.length > MAX_MANIFEST_BYTES) throw new Error(url);
     const { base = ".", live, parts = [], resources }: Manifest = JSON.parse(new TextDecoder().decode(bytes));

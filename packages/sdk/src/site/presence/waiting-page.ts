@@ -1,5 +1,4 @@
 import { attempt } from "../../base/attempt.ts";
-import { LAZY_START_MS } from "../../client/deadlines.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { observeTimings } from "../../platform/loads.ts";
@@ -41,9 +40,7 @@ export class WaitingPage {
       if (this.#stopped.signal.aborted) return;
       this.#enter(tabsName(options));
       if (!manifest) return;
-      const timer = setTimeout(wake, LAZY_START_MS);
       const [lists, content] = await this.swarms.load(manifest);
-      clearTimeout(timer);
       this.swarms.lists = lists;
       this.#stopped.signal.onabort = observeTimings(({ name }) => lists(name), { buffered: true });
       serviceWorker?.postMessage({ rivulet: "waiting", manifest, content } satisfies ToServiceWorker);
