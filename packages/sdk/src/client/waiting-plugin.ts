@@ -7,8 +7,7 @@ import type { Account } from "./account.ts";
 import type { RivuletEvents } from "./events.ts";
 import type { GivenOptions } from "./options.ts";
 import type { KeptDetails } from "./playback.ts";
-import type { EarlyMedia } from "./quality/early-media.ts";
-import type { QualityReader } from "./quality/page-quality.ts";
+import type { UnmeasuredVisit } from "./quality/page-quality.ts";
 import type { RivuletStats } from "./statistics.ts";
 
 /** The part of a plugin that runs in a page without an engine, from its `load` event on. */
@@ -19,10 +18,9 @@ export interface WaitingPlugin {
 }
 
 /** The part of `VisitState` that plugins may use. */
-export interface WaitingVisit {
+export interface WaitingVisit extends UnmeasuredVisit {
   readonly options: GivenOptions;
   readonly account: Account;
-  readonly media: EarlyMedia;
   readonly stats: RivuletStats;
   readonly isWanted: boolean;
   readonly page: { readonly emitter: Emitter<RivuletEvents> };
@@ -32,7 +30,6 @@ export interface WaitingVisit {
     readonly personal: ReadonlySet<string>;
   };
   readonly held: { readonly latest: readonly { url: string; sizeBytes: number; details: KeptDetails }[] };
-  quality: Pick<QualityReader, "measure">;
   onHeld: (() => void) | undefined;
 }
 

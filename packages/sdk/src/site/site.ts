@@ -1,7 +1,7 @@
 import { attempt } from "../base/attempt.ts";
 import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import { mayStore } from "../client/may-store.ts";
-import { pageQuality, type QualityReader } from "../client/quality/page-quality.ts";
+import { type QualityReader, readerFor } from "../client/quality/page-quality.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { DEFAULT_MEMORY_BYTES, DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
 import { deferred } from "../platform/timers.ts";
@@ -96,7 +96,8 @@ export class Site {
 
   #takeOverQuality(): QualityReader | undefined {
     const visit = this.#visit;
-    const reader = pageQuality(visit.media.seen)?.reader(
+    const reader = readerFor(
+      visit,
       (url) => {
         const { tab } = this.page.role;
         return tab?.state === "running" ? (tab.sizeOf(url) ?? 0) : undefined;
@@ -104,7 +105,6 @@ export class Site {
       () => this.#onQuality?.(),
     );
     for (const plugin of visit.plugins) plugin.close();
-    if (reader) visit.quality = reader;
     return reader;
   }
 

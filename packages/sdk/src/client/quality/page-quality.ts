@@ -1,6 +1,7 @@
 import { isInstance } from "../../base/realms.ts";
 import { second } from "../../base/time.ts";
 import { isPageEnding } from "../../platform/page-lifecycle.ts";
+import type { EarlyMedia } from "./early-media.ts";
 import { watchLargestPaint } from "./largest-paint.ts";
 import { type EarlyStart, MeasuredMedia, type MediaPage, type PlayerState } from "./measured-media.ts";
 import { addQuality, NO_QUALITY, type QualityStats } from "./quality-stats.ts";
@@ -34,6 +35,27 @@ export function pageQuality(earlier?: Map<HTMLMediaElement, EarlyStart>): PageQu
   for (const [media, { player }] of earlier ?? []) page[KEY].measure(media, player);
   earlier?.clear();
   return page[KEY];
+}
+
+/** What an instance knows before it has a reader. */
+export interface UnmeasuredVisit {
+  readonly media: EarlyMedia;
+  readonly siteOptions: { readonly consent?: unknown };
+  quality: Pick<QualityReader, "measure">;
+}
+
+/** Gives a visit its next reader. */
+export function readerFor(
+  visit: UnmeasuredVisit,
+  sizeOf: Account["sizeOf"],
+  onChange?: () => void,
+): QualityReader | undefined {
+  // A player that was given a promise has started measuring by itself, perhaps before the visitor's consent.
+  const isTooEarly = visit.siteOptions.consent && visit.quality === visit.media && KEY in document;
+  const reader = pageQuality(visit.media.seen)?.reader(sizeOf, onChange);
+  if (isTooEarly) reader?.take();
+  if (reader) visit.quality = reader;
+  return reader;
 }
 
 /**

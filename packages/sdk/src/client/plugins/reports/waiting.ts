@@ -2,7 +2,7 @@ import { loadOf, type Timing } from "../../../platform/loads.ts";
 import { isPageEnding } from "../../../platform/page-lifecycle.ts";
 import type { FallbackReason } from "../../../protocol/signaling/report.ts";
 import { addEarlierLoads } from "../../earlier-loads.ts";
-import { pageQuality } from "../../quality/page-quality.ts";
+import { readerFor } from "../../quality/page-quality.ts";
 import { QualityLog } from "../../quality/quality-log.ts";
 import { Reporter } from "../../reporter.ts";
 import { shortTitle } from "../../streams/reported-title.ts";
@@ -13,8 +13,7 @@ export { VERSION as version } from "../../../base/version.ts";
 /** Measures and reports a visit that has no engine: offload and the control group's comparison need those too. */
 export const start: StartWaiting = (visit, { presence, swarms }) => {
   const { account } = visit;
-  const reader = pageQuality(visit.media.seen)?.reader(() => undefined);
-  if (reader) visit.quality = reader;
+  const reader = readerFor(visit, () => undefined);
   const quality = new QualityLog(reader?.take);
   let reporter: Reporter | undefined;
   let state = "connecting";
