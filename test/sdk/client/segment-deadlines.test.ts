@@ -35,6 +35,13 @@ test("a live viewer's first three segments ahead of playback wait for peers, but
   assert.deepEqual(waits, [undefined, 1000, 6000, 6000, undefined]);
 });
 
+test("in a large audience they wait for their whole budget, unless peers are known to be too slow", () => {
+  const waits = ({ next }: ReturnType<typeof viewer>) =>
+    [0, 3000, 4000, 4000, 4000].map((dueInMs) => next({ dueInMs, live: true }).deadline.crowdMs ?? 0);
+  assert.deepEqual(waits(viewer(400_000)), [0, 1500, 2000, 2000, 0]);
+  assert.deepEqual(waits(viewer(400_000, 100_000)), [0, 0, 0, 0, 0]);
+});
+
 test("a segment that is late or abandoned caps the estimate at the rate at which it came", () => {
   const after = (ms: number, bytes?: number) => {
     const { next, swarm } = viewer(50_000, 1_000_000);

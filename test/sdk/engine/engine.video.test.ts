@@ -279,3 +279,21 @@ test("an overdue segment spares a full origin while a peer sends, but not for a 
     [0, 3000, 8000],
   );
 });
+
+test("a joining viewer's segment waits for connections only in a large live audience", () => {
+  const fallsBackAfterMs = (members: number | undefined) => {
+    const live = liveContent(1);
+    const stage = new Stage();
+    stage.input({ type: "tracker", tracker: { state: "up" } });
+    stage.add(live);
+    const since = stage.now;
+    const want = { content, resource: stage.publish(live, 1), end: CHUNK, playing: true };
+    stage.want(want, { firstByteMs: 0, crowdMs: 600 });
+    stage.wait(100);
+    const candidates = [{ peer: A, complete: false }];
+    stage.input({ type: "candidates", content, candidates, members, intervalMs: 120 * second });
+    for (let turn = 0; turn < 20 && of(stage.effects, "fetch-origin").length === 0; turn++) stage.wait(100);
+    return stage.now - since;
+  };
+  assert.deepEqual([undefined, 12, 13].map(fallsBackAfterMs), [100, 100, 600]);
+});

@@ -31,6 +31,11 @@ test("where the origin cannot send one copy of the best rendition, viewers still
   for (const { renditions, downSwitches } of players) assert.ok(downSwitches <= 4, renditions.join(""));
 });
 
+fullTest("a large audience of distant peers keeps the best rendition of a fast origin", () => {
+  const { offload, topShare, stallRatio } = run(30, { homes: "far", originMbit: 200 });
+  assert.ok(offload > 0.15 && topShare >= 0.8 && stallRatio === 0, `${offload} ${topShare} ${stallRatio}`);
+});
+
 fullTest("200 viewers who join within a minute play the best rendition from an origin for ten", () => {
   const { offload, topShare, stallRatio } = run(200, {});
   assert.ok(offload >= 0.9 && topShare >= 0.9 && stallRatio <= 0.01, `${offload} ${topShare} ${stallRatio}`);

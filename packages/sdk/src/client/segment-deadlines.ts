@@ -57,11 +57,11 @@ export class SegmentDeadlines {
       const isLate = ms > Math.max(MIN_LATE_MS, bytes < lengthBytes ? budgetMs / 2 : budgetMs);
       swarm.loaded((bytes * second) / ms, reliesOnPeers && isLate, now + ms);
     };
-    const peersFirstMs = isVideo && budgetMs > 0 ? this.#peersFirstMs(segment, originRate, now) : 0;
-    return { deadline: peersFirstMs > 0 ? { ...deadline, peersFirstMs } : deadline, took };
+    const waits = isVideo && budgetMs > 0 && this.#waits(segment, originRate, now);
+    return { deadline: { ...deadline, ...waits }, took };
   }
 
-  #peersFirstMs(segment: Segment, originRate: number, now: number): number {
+  #waits(segment: Segment, originRate: number, now: number): Pick<Deadline, "peersFirstMs" | "crowdMs"> {
     const { lengthBytes, dueInMs, live, partMs } = segment;
     const swarm = this.#swarm;
     const originMs = (lengthBytes * second) / originRate;
@@ -69,9 +69,10 @@ export class SegmentDeadlines {
     const isJoining = this.#count++ < JOINING_SEGMENTS && live && partMs === undefined;
     const isOriginFull =
       originMs > SLOW_ORIGIN_MS && swarm.isSharing(now) && swarm.measured > PEERS_SHARE * originRate;
-    if (isOriginFull) return Math.min(MAX_WAIT_MS, Math.max(budgetMs, originMs));
+    if (isOriginFull) return { peersFirstMs: Math.min(MAX_WAIT_MS, Math.max(budgetMs, originMs)) };
     // Peers that are known to be too slow would upload what the origin then sends as well.
-    if (swarm.measured > 0 && (lengthBytes * second) / swarm.measured > budgetMs) return 0;
-    return isJoining ? Math.min(budgetMs, dueInMs - JOINING_MARGIN * originMs - JOINING_RESERVE_MS) : 0;
+    if (!isJoining || (swarm.measured > 0 && (lengthBytes * second) / swarm.measured > budgetMs)) return {};
+    const peersFirstMs = Math.min(budgetMs, dueInMs - JOINING_MARGIN * originMs - JOINING_RESERVE_MS);
+    return { ...(peersFirstMs > 0 && { peersFirstMs }), crowdMs: budgetMs };
   }
 }

@@ -315,6 +315,8 @@ export interface Deadline {
   readonly stallMs?: number;
   /** Set if the origin is the bottleneck. For this long, pieces that are on their way from peers do not fall back. */
   readonly peersFirstMs?: number;
+  /** The minimum of `peersFirstMs` in a large live audience, where the fallbacks of joining viewers add up. */
+  readonly crowdMs?: number;
 }
 
 /** The size of a resource as the origin compresses it. Servers that compress on the fly do not state it. */

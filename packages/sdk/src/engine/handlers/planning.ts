@@ -11,6 +11,7 @@ import type { Wants } from "../transfer/wants.ts";
 import { checkConnectionsSoon } from "./connections.ts";
 import { abandonUnwanted, usedByOthers, yieldBackground } from "./downloads.ts";
 import { announceTimeoutAt, peersBeingDialled } from "./file-swarms.ts";
+import { isLiveCrowd } from "./segments.ts";
 import { isInterestExpected } from "./sharing.ts";
 
 /*
@@ -37,6 +38,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     self: state.self,
     suppliers,
     maxFetchers: OriginFetchers.size,
+    isCrowd: mayBeLiveCrowd(state, open),
     // An origin fetcher may play another rendition, or not reach our position for an hour.
     fetchers: withOrigin && !transfer.wants.playing ? (open.fetchers?.members(state.now) ?? []) : [],
     hasOrigin: open.origin,
@@ -74,6 +76,14 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   }
   for (const { want, error } of plan.failed) state.effects.push({ type: "want-failed", want, error });
   if (plan.failed.length > 0) abandonUnwanted(state, transfer);
+}
+
+/** A joining viewer requests a segment before the tracker has said how large the audience is. */
+function mayBeLiveCrowd(state: EngineState, open: OpenContent): boolean {
+  const { members, transfer } = open;
+  if (!transfer.wants.playing) return false;
+  const isPending = members === undefined && state.now < announceTimeoutAt(state, transfer.content);
+  return isLiveCrowd(state, open, isPending ? Number.POSITIVE_INFINITY : (members ?? 0));
 }
 
 function onOriginPlanned({ now }: EngineState, open: OpenContent, nextAt: number): void {

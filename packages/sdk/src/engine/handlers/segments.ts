@@ -52,6 +52,15 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
   transfer.expected.hasNews = true;
 }
 
+/** A live audience that is too large for each viewer to know all others, and shares no site's link. */
+export function isLiveCrowd(
+  { options, siteGroup }: EngineState,
+  { transfer }: OpenContent,
+  members: number,
+): boolean {
+  return transfer.geometry.isBroadcast && members > options.maxConnections && siteGroup.name === undefined;
+}
+
 /** One viewer in this many does not wait for word: a single copy would take too many hops to reach a large audience. */
 const VIEWERS_PER_COPY = 64;
 const MAX_WORD_WAIT_MS = 3 * second;
@@ -62,12 +71,13 @@ const MAX_WORD_WAIT_MS = 3 * second;
  * multicast feedback suppression (Nonnenmacher and Biersack 1999).
  */
 function drawFetchers(
-  { options, random, siteGroup, uploadAllowed, now }: EngineState,
-  { transfer, members = 0 }: OpenContent,
+  state: EngineState,
+  open: OpenContent,
   { first, deadline }: { first: number; deadline: Deadline },
 ): void {
-  if (!transfer.geometry.isBroadcast || members <= options.maxConnections || siteGroup.name !== undefined)
-    return;
+  const { random, uploadAllowed, now } = state;
+  const { transfer, members = 0 } = open;
+  if (!isLiveCrowd(state, open, members)) return;
   const draw = uploadAllowed ? random.next() : 1;
   const maxMs = Math.min(MAX_WORD_WAIT_MS, Math.max(0, deadline.peersFirstMs ?? deadline.firstByteMs) / 2);
   transfer.expected.awaitWord(

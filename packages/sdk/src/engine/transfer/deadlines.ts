@@ -89,6 +89,7 @@ export interface DueWindow {
   readonly since: number;
   /** See `Deadline`. */
   readonly peersFirstMs?: number | undefined;
+  readonly crowdMs?: number | undefined;
   /** `prefetch`: not requested by the page yet, and never fetched from the origin. */
   readonly kind: "file" | "playing" | "prefetch";
   /** Set for a file that the origin compresses; see compressed-origin.ts. */
@@ -101,6 +102,11 @@ export interface DueWindow {
     /** The deadline has to hold even if peers leave, and the stream repeats what they have sent. */
     readonly isStrict: boolean;
   };
+}
+
+/** For how long after its request a window's pieces stay with peers, even if they are overdue. */
+export function peersFirstMsOf({ peersFirstMs = 0, crowdMs = 0 }: DueWindow, isCrowd: boolean): number {
+  return Math.max(peersFirstMs, isCrowd ? crowdMs : 0);
 }
 
 /** A missing piece and its deadlines. */
@@ -145,6 +151,7 @@ export function duePieces(
       stallMs,
       hasFixedStart,
       peersFirstMs,
+      crowdMs,
     } = want.deadline;
     const end = readAheadEnd(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
@@ -166,6 +173,7 @@ export function duePieces(
       since,
       kind,
       peersFirstMs,
+      crowdMs,
       ...(stream && { stream }),
     };
     // Pieces from the front save nothing once the stream starts.

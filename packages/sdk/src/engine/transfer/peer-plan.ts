@@ -3,7 +3,7 @@ import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import { inRun, type PieceRun } from "../../protocol/piece-run.ts";
 import { compressionRatio, tailOnPeers } from "./compressed-origin.ts";
-import type { DuePiece } from "./deadlines.ts";
+import { type DuePiece, peersFirstMsOf } from "./deadlines.ts";
 import { COALESCE_MS, isSmall, MAX_LEAD_MS, originLeadMs } from "./origin-needs.ts";
 import type { PlanContext, Supplier, TransferState } from "./piece-sources.ts";
 
@@ -240,7 +240,7 @@ class UnrequestedPieces {
     if (!context.hasOrigin) return false;
     if (origin.status(resource).retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;
-    if (window.peersFirstMs) return false;
+    if (peersFirstMsOf(window, context.isCrowd)) return false;
     const originMs = origin.deliveryMs(this.#index.bytesBefore[at] as number, context);
     const next = this.#originNext(piece);
     if (next === undefined)
