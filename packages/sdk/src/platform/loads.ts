@@ -67,14 +67,19 @@ export interface Timing {
   readonly deliveryType?: string;
 }
 
+/** How many bytes of a response's body came from the network. */
+export function wireBytesOf({ transferSize = 0, encodedBodySize = 0, deliveryType }: Timing): number {
+  // `transferSize` is 0 for a response from a cache or a Service Worker, and that of the headers after a 304.
+  return transferSize > encodedBodySize && deliveryType !== "cache" ? encodedBodySize : 0;
+}
+
 export function loadOf(timing: Timing, url = timing.name): ResponseLoad {
   const { initiatorType, workerStart, responseStatus: status } = timing;
-  const { transferSize = 0, encodedBodySize: encodedBytes = 0, decodedBodySize: decodedBytes = 0 } = timing;
+  const { encodedBodySize: encodedBytes = 0, decodedBodySize: decodedBytes = 0 } = timing;
   // The engine counts and seeds its own requests.
   if (isMarked(url))
     return { kind: "response", url, status: 0, encodedBytes: 0, decodedBytes: 0, wireBytes: 0 };
-  // `transferSize` is 0 for a response from a cache or a Service Worker, and that of the headers after a 304.
-  const wireBytes = transferSize > encodedBytes && timing.deliveryType !== "cache" ? encodedBytes : 0;
+  const wireBytes = wireBytesOf(timing);
   const isMedia = /^(video|audio)$/.test(initiatorType) && (workerStart === 0 || wireBytes > 0);
   const destination = /^(navigation|i?frame)$/.test(initiatorType)
     ? "document"

@@ -1,4 +1,5 @@
-import { loadOf, type Timing } from "../../../platform/loads.ts";
+import { type Timing, wireBytesOf } from "../../../platform/loads.ts";
+import { isMarked } from "../../../platform/origin/mark.ts";
 import { isPageEnding } from "../../../platform/page-lifecycle.ts";
 import type { FallbackReason } from "../../../protocol/signaling/report.ts";
 import { addEarlierLoads } from "../../earlier-loads.ts";
@@ -26,9 +27,10 @@ export const start: StartWaiting = (visit, { presence, swarms }) => {
     const { timings, counted } = visit.requests;
     // Without a swarm, the manifest has not loaded yet.
     for (const timing of presence.swarms.size > 0 ? timings.slice(nextTiming) : []) {
-      const { url, wireBytes, decodedBytes } = loadOf(timing);
+      const { name: url, decodedBodySize: decodedBytes = 0 } = timing;
+      const wireBytes = wireBytesOf(timing);
       nextTiming++;
-      if (wireBytes === 0 || !swarms.lists(url)) continue;
+      if (wireBytes === 0 || isMarked(url) || !swarms.lists(url)) continue;
       account.addOrigin(reason, wireBytes, decodedBytes);
       counted.add(timing);
     }
