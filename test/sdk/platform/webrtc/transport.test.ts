@@ -191,6 +191,8 @@ fullTest("a page can make more connections, one after the other, than Chromium l
   const page = await (await chromium.browser.createBrowserContext()).newPage();
   const contents = `import { peerFactory } from "#sdk/platform/webrtc/transport.ts";
     const createPeer = peerFactory({ iceServers: () => [], iceTransportPolicy: "all" });
+    // These leave less room for a garbage collection that lags.
+    globalThis.held = Array.from({ length: 200 }, () => new RTCPeerConnection());
     globalThis.countRefusals = async () => {
       let refused = 0;
       for (let made = 0; made < 700; made++) {
