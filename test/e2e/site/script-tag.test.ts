@@ -57,6 +57,8 @@ describe("the script tag", () => {
     });
     stage.origin.files.set("/image.png", tinyPng());
     stage.origin.faults.set("/silent.json", { silent: true });
+    stage.origin.files.set("/stalled.json", encode('{"rivulet":1,"resources":[]}'));
+    stage.origin.faults.set("/stalled.json", { stallAfterBytes: 10 });
   });
   after(() => stage.close());
 
@@ -140,6 +142,11 @@ describe("the script tag", () => {
       "a manifest that never responds",
       () => `data-signal="${stage.signalUrl}" data-manifest="/silent.json"`,
       /manifest-unreachable.*silent/,
+    ],
+    [
+      "a manifest whose body stalls",
+      () => `data-signal="${stage.signalUrl}" data-manifest="/stalled.json"`,
+      /manifest-unreachable.*stalled/,
     ],
     [
       "a manifest that is no JSON",

@@ -71,12 +71,16 @@ export class PageSwarms {
       if (name) this.#join(await idOf(`rivulet stream swarm ${name}`));
   }
 
-  /** Joins the swarm of a manifest. */
-  async load(url: string): Promise<[Listing, ContentId]> {
-    const timeout = new AbortController();
-    const timer = setTimeout(() => timeout.abort(), LAZY_START_MS);
-    const response = await fetch(marked(url), { signal: timeout.signal });
-    clearTimeout(timer);
+  /** Joins the swarm of a manifest. A late download is not aborted: it fills the HTTP cache for the engine. */
+  load(url: string): Promise<[Listing, ContentId]> {
+    return new Promise((resolve, reject) => {
+      setTimeout(reject, LAZY_START_MS);
+      this.#load(url).then(resolve, reject);
+    });
+  }
+
+  async #load(url: string): Promise<[Listing, ContentId]> {
+    const response = await fetch(marked(url));
     const bytes = new Uint8Array(await response.arrayBuffer());
     if (bytes.length > MAX_MANIFEST_BYTES) throw new Error(url);
     const { base = ".", live, parts = [], resources }: Manifest = JSON.parse(new TextDecoder().decode(bytes));
