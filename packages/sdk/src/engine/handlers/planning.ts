@@ -81,7 +81,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
 /** A joining viewer requests a segment before the tracker has said how large the audience is. */
 function mayBeLiveCrowd(state: EngineState, open: OpenContent): boolean {
   const { members, transfer } = open;
-  if (!transfer.wants.playing) return false;
+  if (!transfer.geometry.isBroadcast || !transfer.wants.playing) return false;
   const isPending = members === undefined && state.now < announceTimeoutAt(state, transfer.content);
   return isLiveCrowd(state, open, isPending ? Number.POSITIVE_INFINITY : (members ?? 0));
 }
