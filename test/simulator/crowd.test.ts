@@ -6,8 +6,9 @@ import { crowd, metrics, seeder, summary } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import { World } from "./world.ts";
 
-/** The video's size in MB, and the number of visitors. */
-const [MB, VISITORS] = isFull ? [20, 60] : [8, 20];
+const VISITORS = 60;
+/** The video's size. */
+const MB = isFull ? 20 : 8;
 const VIDEO = simContent(1, [MB * 1e6]);
 
 function crowded(seed: number, count: number): World {
@@ -16,19 +17,22 @@ function crowded(seed: number, count: number): World {
   return world;
 }
 
-test(`${VISITORS} visitors within 5 s all get ${MB} MB, and fewer than 1 in 10 copies leaves the origin`, (context) => {
-  const world = crowded(1, VISITORS);
-  world.settle(120 * second);
-  const measured = metrics(world, VIDEO);
-  context.diagnostic(summary(measured));
-  assert.equal(world.consumers.filter(({ doneAt }) => doneAt !== undefined).length, VISITORS);
-  // Once gossip has spread the origin fetchers, they fetch for all. Until then each peer knows only 8 to 12 others.
-  assert.ok(measured.copies < VISITORS / 10, summary(measured));
-  assert.ok(measured.peerWaste < 0.12 && measured.originWaste * measured.copies < 0.6, summary(measured));
-  // First bytes may wait for peers, but not much past their deadline.
-  for (const { firstByteAt, startedAt, want } of world.consumers)
-    assert.ok((firstByteAt ?? 0) - startedAt < want.deadline.firstByteMs + 1 * second);
-});
+fullTest(
+  `${VISITORS} visitors within 5 s all get ${MB} MB, and fewer than 1 in 10 copies leaves the origin`,
+  (context) => {
+    const world = crowded(1, VISITORS);
+    world.settle(120 * second);
+    const measured = metrics(world, VIDEO);
+    context.diagnostic(summary(measured));
+    assert.equal(world.consumers.filter(({ doneAt }) => doneAt !== undefined).length, VISITORS);
+    // Once gossip has spread the origin fetchers, they fetch for all. Until then each peer knows only 8 to 12 others.
+    assert.ok(measured.copies < VISITORS / 10, summary(measured));
+    assert.ok(measured.peerWaste < 0.12 && measured.originWaste * measured.copies < 0.6, summary(measured));
+    // First bytes may wait for peers, but not much past their deadline.
+    for (const { firstByteAt, startedAt, want } of world.consumers)
+      assert.ok((firstByteAt ?? 0) - startedAt < want.deadline.firstByteMs + 1 * second);
+  },
+);
 
 fullTest(
   `${VISITORS} visitors of whom 5 % lose each connection every 5 s all get ${MB} MB, no verified piece twice`,

@@ -114,10 +114,10 @@ test("a full peer admits a newcomer, and the evicted peer does not stay isolated
   assert.ok(Math.min(...degrees(world.hosts)) >= 1);
 });
 
-test("all peers of a swarm agree on the origin fetchers", (context) => {
+fullTest("all peers of a swarm agree on the origin fetchers", (context) => {
   const world = new World({ seed: 5 });
-  crowd(world, VIDEO, { count: isFull ? 60 : 20, withinMs: 4 * second, deadline: LATE_DEADLINE });
-  world.run((isFull ? 14 : 8) * second);
+  crowd(world, VIDEO, { count: 60, withinMs: 4 * second, deadline: LATE_DEADLINE });
+  world.run(14 * second);
   const lists = world.hosts.map((host) => host.engine.roster(VIDEO.content, world.queue.now));
   const shared = lists.flatMap((list) =>
     lists.map((other) => list.filter((peer) => other.includes(peer)).length),

@@ -99,23 +99,26 @@ fullTest("a receiver without a sender says what it waits for, and can be stopped
   assert.match(stderr, /Stopped\. Run the same command to resume/);
 });
 
-test("sender and receiver report an unreachable signaling server, and when it is back", async (context) => {
-  const port = await freePort();
-  const signal = ["--signal", `ws://127.0.0.1:${port}/`];
-  const ends = [
-    startCli(context, ["send", "package.json", ...signal]),
-    startCli(context, ["get", TOKEN, "--out", plant(context), ...signal]),
-  ];
-  const words = /ws:\/\/127\.0\.0\.1:\d+\/ cannot be reached: the connection was refused, .* Retrying/;
-  await Promise.all(ends.map((end) => end.said(words)));
-  const server = await startSignalingServer({ port }, { logger: SILENT_LOGGER });
-  context.after(() => server.close());
-  await Promise.all(ends.map((end) => end.said(/Connected to the signaling server/)));
-  for (const { status, stderr } of await Promise.all(ends.map((end) => end.stop("SIGINT")))) {
-    assert.equal(status, 130);
-    assert.doesNotMatch(stderr, /No peer with these files/);
-  }
-});
+fullTest(
+  "sender and receiver report an unreachable signaling server, and when it is back",
+  async (context) => {
+    const port = await freePort();
+    const signal = ["--signal", `ws://127.0.0.1:${port}/`];
+    const ends = [
+      startCli(context, ["send", "package.json", ...signal]),
+      startCli(context, ["get", TOKEN, "--out", plant(context), ...signal]),
+    ];
+    const words = /ws:\/\/127\.0\.0\.1:\d+\/ cannot be reached: the connection was refused, .* Retrying/;
+    await Promise.all(ends.map((end) => end.said(words)));
+    const server = await startSignalingServer({ port }, { logger: SILENT_LOGGER });
+    context.after(() => server.close());
+    await Promise.all(ends.map((end) => end.said(/Connected to the signaling server/)));
+    for (const { status, stderr } of await Promise.all(ends.map((end) => end.stop("SIGINT")))) {
+      assert.equal(status, 130);
+      assert.doesNotMatch(stderr, /No peer with these files/);
+    }
+  },
+);
 
 test("--relay without a relay is reported immediately", async (context) => {
   const signal = await signalingServer(context);

@@ -77,13 +77,16 @@ fullTest("viewers without peers request a tail by the same URLs, which caches ca
   assert.deepEqual(requests, [...each, ...each]);
 });
 
-test("names that are used again give their newest bytes, after the first round by entries alone", async (t) => {
-  const { play, origin, manifests } = await watching(t, 2);
-  for (const n of [1, 2, 3, 0]) await play(`${n}.ts`);
-  origin.log.reset();
-  for (const n of [1, 2, 3, 0, 1]) await play(`${n}.ts`);
-  assert.equal(manifests(), 0);
-});
+fullTest(
+  "names that are used again give their newest bytes, after the first round by entries alone",
+  async (t) => {
+    const { play, origin, manifests } = await watching(t, 2);
+    for (const n of [1, 2, 3, 0]) await play(`${n}.ts`);
+    origin.log.reset();
+    for (const n of [1, 2, 3, 0, 1]) await play(`${n}.ts`);
+    assert.equal(manifests(), 0);
+  },
+);
 
 for (const [why, change] of Object.entries<(frame: Uint8Array) => Uint8Array>({
   "an invalid chain entry": (frame) =>
