@@ -98,7 +98,8 @@ for (const player of ["dash", "shaka"] as const) {
       const folder = await broadcast(t, name);
       const open = await openSite(t, folder);
       const viewers = [await open(player), await open(player)];
-      await waitFor(async () => (await readdir(folder)).length >= 18, { seconds: 60 });
+      // While its seek range is under 1 s, Shaka may miss its initial seek and then stop buffering, also without Rivulet.
+      await waitFor(async () => (await readdir(folder)).length >= 22, { seconds: 60 });
       // At the live edge itself there is no time to wait for a peer.
       for (const viewer of viewers) await start(viewer, "a.mpd", { liveDelay: 10 });
       const totals = async () => {
