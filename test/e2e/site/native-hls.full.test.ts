@@ -99,6 +99,8 @@ describe("Chromium's own HLS player under the Service Worker", () => {
       const origin = stage[where];
       const channel = await startHlsChannel({ origin, folder: "/live", manifestDelayMs: 0 });
       t.after(() => channel.stop());
+      // Chromium reloads a cached playlist that has grown in two ranges, and may join two versions, also without Rivulet.
+      origin.faults.set(channel.playlist, { headers: { "cache-control": "no-store" } });
       const page = stage.page({ manifest: origin.url + channel.manifest });
       const viewers = [await open(page), await open(page)];
       for (const viewer of viewers) await hasPeer(viewer);
