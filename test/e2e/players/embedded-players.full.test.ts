@@ -11,9 +11,14 @@ const mounts = Object.fromEntries(
   readdirSync(EMBEDDED_PLAYERS).map((name) => [`/${name}/`, join(EMBEDDED_PLAYERS, name)]),
 );
 
-/** Clappr loads nothing before a click on its poster. */
 const START: Readonly<Record<string, (viewer: Viewer) => Promise<unknown>>> = {
+  // It loads nothing before a click on its poster.
   Clappr: ({ page }) => page.locator(".player-poster").click(),
+  // Its hls.js 1.7.3 stops loading audio if an append overtakes the `updateend` of a back buffer eviction.
+  "Mux Player": async ({ page }) => {
+    const config = await page.waitForFunction('document.querySelector("mux-player")._hls?.config');
+    await config.evaluate((one) => void Object.assign(one as object, { backBufferLength: Infinity }));
+  },
 };
 
 for (const player of ["Plyr", "Clappr", "Mux Player", "ArtPlayer", "DPlayer"])
