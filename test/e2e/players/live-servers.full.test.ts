@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { IN_PARALLEL, launchChromium } from "../../support/chromium.ts";
 import { stats } from "../../support/pages/visit.ts";
 import { httpUrl, runningServer } from "../../support/signaling/running-server.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -23,7 +25,7 @@ for (const [name, server, seconds, share, config] of [
       origins: [new URL(playlist).origin],
       manifestAllowPrivate: true,
     });
-    const page = `<video muted autoplay></video>${TAGS.replace("wss://signal.example", signaling.url)}
+    const page = `<video muted hidden oncanplay="this.play()"></video>${TAGS.replace("wss://signal.example", signaling.url)}
       <script>
         const hls = new Hls(${JSON.stringify(config)});
         let stalls = 0;
@@ -31,8 +33,12 @@ for (const [name, server, seconds, share, config] of [
         hls.loadSource("${playlist}");
         hls.attachMedia(document.querySelector("video"));
       </script>`;
+    // Four real-time players nearly fill two cores. So they are not painted, and DevTools neither records nor polls them.
+    const chromium = await launchChromium({ args: IN_PARALLEL, networkEnabled: false });
+    t.after(() => chromium.close());
     const viewers = [];
-    for (let n = 0; n < 4; n++) viewers.push(await stage.visit(page));
+    for (let n = 0; n < 4; n++) viewers.push(await stage.visit(page, chromium.browser));
+    await sleep(seconds * 1000);
     const played = () => {
       const { played } = document.querySelector("video") as HTMLVideoElement;
       return Array.from({ length: played.length }, (_, at) => played.end(at) - played.start(at)).reduce(
