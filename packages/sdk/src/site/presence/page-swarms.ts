@@ -10,6 +10,7 @@ import type { Manifest } from "../../content/manifest.ts";
 import { normalizePath } from "../../content/url-path.ts";
 import { sha256 } from "../../platform/crypto.ts";
 import { marked } from "../../platform/origin/mark.ts";
+import { resultWithin } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 
 /** Joins the swarm in which a URL's file is shared. False if the manifest does not list it. */
@@ -72,11 +73,10 @@ export class PageSwarms {
   }
 
   /** Joins the swarm of a manifest. A late download is not aborted: it fills the HTTP cache for the engine. */
-  load(url: string): Promise<[Listing, ContentId]> {
-    return new Promise((resolve, reject) => {
-      setTimeout(reject, LAZY_START_MS);
-      this.#load(url).then(resolve, reject);
-    });
+  async load(url: string): Promise<[Listing, ContentId]> {
+    const loaded = await resultWithin(LAZY_START_MS, this.#load(url));
+    if (!loaded) throw new Error(url);
+    return loaded;
   }
 
   async #load(url: string): Promise<[Listing, ContentId]> {
