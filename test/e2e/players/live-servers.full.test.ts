@@ -47,7 +47,7 @@ for (const [name, server, seconds, share, config] of [
       );
     };
     for (const { page } of viewers)
-      await waitFor(() => page.evaluate(played), { until: (time) => time >= seconds, seconds: 2 * seconds });
+      await waitFor(() => page.evaluate(played), { until: (time) => time >= seconds, seconds });
     const all = await Promise.all(viewers.map(stats));
     const sum = (key: "peerBytes" | "originBytes") => all.reduce((bytes, one) => bytes + one[key], 0);
     const [peer, origin] = [sum("peerBytes"), sum("originBytes")];
