@@ -9,6 +9,7 @@ import { encoderArguments } from "#demo/server/live/encoder-arguments.ts";
 import { findFfmpeg } from "#demo/server/live/find-ffmpeg.ts";
 import { readLoop } from "#demo/server/live/loop-media.ts";
 import { type Manifest, parseManifest } from "#sdk/content/manifest.ts";
+import { fullTest } from "#test/support/full.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "rivulet-test-"));
 after(() => rm(folder, { recursive: true }));
@@ -92,22 +93,25 @@ test("an ffmpeg that cannot do it is replaced by the recording, and its last wor
   ]);
 });
 
-test("an ffmpeg that does not end when it is asked to is killed, and the folder goes with it", async (t) => {
-  const pidFile = join(folder, "deaf-pid");
-  const { channel, messages } = await open(
-    t,
-    `trap '' TERM; echo $$ > ${pidFile}.new; mv ${pidFile}.new ${pidFile}
+fullTest(
+  "an ffmpeg that does not end when it is asked to is killed, and the folder goes with it",
+  async (t) => {
+    const pidFile = join(folder, "deaf-pid");
+    const { channel, messages } = await open(
+      t,
+      `trap '' TERM; echo $$ > ${pidFile}.new; mv ${pidFile}.new ${pidFile}
 while :; do sleep 0.05; done`,
-  );
-  while (!existsSync(pidFile)) await pause();
-  const pid = Number(await readFile(pidFile, "utf8"));
-  assert.ok(isAlive(pid));
-  assert.equal(channel.clock.kind, "burnt-in");
-  await channel.close();
-  assert.equal(isAlive(pid), false);
-  assert.equal(existsSync(channel.folder), false);
-  assert.deepEqual(messages, []);
-});
+    );
+    while (!existsSync(pidFile)) await pause();
+    const pid = Number(await readFile(pidFile, "utf8"));
+    assert.ok(isAlive(pid));
+    assert.equal(channel.clock.kind, "burnt-in");
+    await channel.close();
+    assert.equal(isAlive(pid), false);
+    assert.equal(existsSync(channel.folder), false);
+    assert.deepEqual(messages, []);
+  },
+);
 
 test("ffmpeg gets the loop over and over", async (t) => {
   const loop = await readLoop();

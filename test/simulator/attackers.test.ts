@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
-import { casesOf, isFull } from "#test/support/full.ts";
+import { casesOf, fullTest, isFull } from "#test/support/full.ts";
 import { DOWNLOAD, link, PAGE, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
@@ -52,7 +52,7 @@ for (const seed of casesOf([1, 2, 3, 4, 5, 6])) {
   });
 }
 
-test("a swarm with three corrupt peers completes, and no honest peer is banned", () => {
+fullTest("a swarm with three corrupt peers completes, and no honest peer is banned", () => {
   const world = new World({ seed: 4 });
   const poisoners = [1, 2, 3].map(
     () => visitor(world, FILE, { ...FAST, corruptShare: 0.2 }).host.peer as string,

@@ -98,7 +98,7 @@ fullTest("a swarm whose tracker vanishes heals from its passive views", () => {
   }
 });
 
-test("a full peer admits a newcomer, and the evicted peer does not stay isolated", () => {
+fullTest("a full peer admits a newcomer, and the evicted peer does not stay isolated", () => {
   const world = new World({ seed: 4 });
   const engine = { maxConnections: 6, targetConnections: 4 };
   const tight = isFull ? 10 : 3;

@@ -80,7 +80,7 @@ fullTest("empty input is an empty file named stdin", async (t) => {
   assert.equal(readFileSync(join(out, "stdin"), "utf8"), "");
 });
 
-test(
+fullTest(
   "a reader that exits ends the download quietly, and one that stalls does not delay a signal",
   UNLESS_STUCK,
   async (t) => {

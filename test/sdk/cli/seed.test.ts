@@ -13,7 +13,7 @@ import { fullTest } from "../../support/full.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-test("a folder with more files than the process may open is seeded completely", async (context) => {
+fullTest("a folder with more files than the process may open is seeded completely", async (context) => {
   const names = Array.from({ length: 400 }, (_, index) => `${index}.txt`);
   const directory = plant(context, Object.fromEntries(names.map((name) => [name, name.padEnd(10)])));
   const manifest = join(plant(context), "rivulet.json");

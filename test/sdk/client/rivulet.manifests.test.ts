@@ -8,6 +8,7 @@ import { type ManifestPart, partPath } from "#sdk/content/manifest-parts.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import { bytesOf, deferred, manifestOf, PIECE_BYTES, sha256 } from "#test/support/client/sample.ts";
 import { bytesIn, openSite, VIDEO } from "#test/support/client/site.ts";
+import { fullTest } from "#test/support/full.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 const PATIENT = { options: { patienceMs: 60_000 } };
@@ -79,25 +80,28 @@ test("a removed manifest completes its responses, and then leaves nothing but th
   assert.ok(rivulet.has("/0/clip.bin"), "the store has kept its pieces");
 });
 
-test("a page goes through any number of manifests, and only the newest keep their unread responses", async (t) => {
-  const { origin, visit } = await catalogue(t, 70);
-  const [first, second] = [visit(), visit(PATIENT)];
-  await first.first("peer-connected");
-  const unread: Response[] = [];
-  for (let title = 0; title < 69; title++) {
-    await first.rivulet.addManifest(`/${title}/rivulet.json`);
-    unread.push(await first.rivulet.fetch(`/${title}/clip.bin`));
-    await first.rivulet.removeManifest(`/${title}/rivulet.json`);
-  }
-  for (const { rivulet } of [first, second]) {
-    await rivulet.addManifest("/69/rivulet.json");
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/69/clip.bin")), clip(69));
-  }
-  assert.equal(origin.log.copies("/69/clip.bin"), 1);
-  assert.deepEqual(second.of("peer-disconnected"), []);
-  await assert.rejects(bytesIn(unread[0] as Response), { code: "aborted" });
-  assert.deepEqual(await bytesIn(unread[68] as Response), clip(68));
-});
+fullTest(
+  "a page goes through any number of manifests, and only the newest keep their unread responses",
+  async (t) => {
+    const { origin, visit } = await catalogue(t, 70);
+    const [first, second] = [visit(), visit(PATIENT)];
+    await first.first("peer-connected");
+    const unread: Response[] = [];
+    for (let title = 0; title < 69; title++) {
+      await first.rivulet.addManifest(`/${title}/rivulet.json`);
+      unread.push(await first.rivulet.fetch(`/${title}/clip.bin`));
+      await first.rivulet.removeManifest(`/${title}/rivulet.json`);
+    }
+    for (const { rivulet } of [first, second]) {
+      await rivulet.addManifest("/69/rivulet.json");
+      assert.deepEqual(await bytesIn(await rivulet.fetch("/69/clip.bin")), clip(69));
+    }
+    assert.equal(origin.log.copies("/69/clip.bin"), 1);
+    assert.deepEqual(second.of("peer-disconnected"), []);
+    await assert.rejects(bytesIn(unread[0] as Response), { code: "aborted" });
+    assert.deepEqual(await bytesIn(unread[68] as Response), clip(68));
+  },
+);
 
 test("a manifest that is removed while it loads is never used", async (t) => {
   const { origin, visit } = await catalogue(t, 1);

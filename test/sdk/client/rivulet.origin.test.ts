@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { MIB } from "#sdk/base/bytes.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
+import { fullTest } from "#test/support/full.ts";
 import { bytesOf, PIECE_BYTES, settled } from "../../support/client/sample.ts";
 import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -21,18 +22,21 @@ test("a lone visitor's large download is one cacheable request, and is seeded", 
   assert.ok(rivulet.has("/large.zip"));
 });
 
-test("a response that nobody reads pauses its download, and holds up no other request for the file", async (t) => {
-  const large = bytesOf(40 * MIB);
-  const { origin, visit } = await openSite(t, { "large.zip": large });
-  const { rivulet, of } = visit();
-  const unread = await rivulet.fetch("/large.zip");
-  await waitFor(() => of("piece").length >= (15 * MIB) / PIECE_BYTES);
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO));
-  assert.ok(of("piece").length < (20 * MIB) / PIECE_BYTES);
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/large.zip")), large));
-  assert.ok(isSame(await bytesIn(unread), large));
-  assert.equal(origin.log.requests("/large.zip").length, 1);
-});
+fullTest(
+  "a response that nobody reads pauses its download, and holds up no other request for the file",
+  async (t) => {
+    const large = bytesOf(40 * MIB);
+    const { origin, visit } = await openSite(t, { "large.zip": large });
+    const { rivulet, of } = visit();
+    const unread = await rivulet.fetch("/large.zip");
+    await waitFor(() => of("piece").length >= (15 * MIB) / PIECE_BYTES);
+    assert.ok(isSame(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO));
+    assert.ok(of("piece").length < (20 * MIB) / PIECE_BYTES);
+    assert.ok(isSame(await bytesIn(await rivulet.fetch("/large.zip")), large));
+    assert.ok(isSame(await bytesIn(unread), large));
+    assert.equal(origin.log.requests("/large.zip").length, 1);
+  },
+);
 
 test("each try of the page is one request, and gets the origin's own error", async (t) => {
   const { origin, visit } = await openSite(t);

@@ -4,6 +4,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
 import { joinRoom, newMemberKey, newRoomLink } from "#sdk/room/index.ts";
 import { SimRoom } from "#test/simulator/room/world.ts";
+import { fullTest } from "#test/support/full.ts";
 
 const signal = "wss://signal.example";
 
@@ -129,7 +130,7 @@ test("a line of chat overtakes the largest message, and a sender that does not w
   );
 });
 
-test("a sender keeps below the rate at which it would be taken for a flood", async () => {
+fullTest("a sender keeps below the rate at which it would be taken for a flood", async () => {
   const world = new SimRoom();
   const [one, other] = await world.gather(2);
   for (let count = 0; count < 4000; count++) void one.say(count);

@@ -3,7 +3,7 @@ import { after, before, test } from "node:test";
 import { decodeClusterMessage } from "#signaling/cluster/messages.ts";
 import { RedisBackplane } from "#signaling/cluster/redis.ts";
 import { BackplaneLog } from "#test/contracts/backplane-ear.ts";
-import { isFull } from "#test/support/full.ts";
+import { fullTest, isFull } from "#test/support/full.ts";
 import { RedisServer } from "#test/support/redis-server.ts";
 import { CliProcess } from "../../support/signaling/cli-process.ts";
 import { contentNo, dialNo, type Identity, identity } from "../../support/signaling/identities.ts";
@@ -143,32 +143,36 @@ test("a WebTorrent offer and its answer cross processes", { timeout: 60_000 }, a
   for (const client of [seeder, leecher]) client.socket.close();
 });
 
-test("the members of a killed process are removed within 5 beats, and the connections at the others stay", {
-  timeout: 60_000,
-}, async () => {
-  const [a, b, c] = [await greet(0, ann), await greet(1, bob), await greet(2, eve)];
-  const [here, there] = [await track(0), await track(2)];
-  await Promise.all([a, b, c].map((client) => client.announce(content)));
-  await Promise.all([untilSees(a, [bob, eve]), untilSees(b, [ann, eve])]);
-  await there.announce(4);
-  await here.announceUntil(3, 2);
+fullTest(
+  "the members of a killed process are removed within 5 beats, and the connections at the others stay",
+  {
+    timeout: 60_000,
+  },
+  async () => {
+    const [a, b, c] = [await greet(0, ann), await greet(1, bob), await greet(2, eve)];
+    const [here, there] = [await track(0), await track(2)];
+    await Promise.all([a, b, c].map((client) => client.announce(content)));
+    await Promise.all([untilSees(a, [bob, eve]), untilSees(b, [ann, eve])]);
+    await there.announce(4);
+    await here.announceUntil(3, 2);
 
-  const ear = new BackplaneLog();
-  const bus = new RedisBackplane({ url: redis.url }, ear);
-  bus.subscribe("rivulet:all");
-  await ear.until("up");
-  await processes[2]?.kill();
-  const before = ear.messages.length;
-  await Promise.all([untilSees(a, [bob]), untilSees(b, [ann]), here.announceUntil(3, 1)]);
-  const beats = new Map<string, number>();
-  for (const { text } of ear.messages.slice(before)) {
-    const sender = decodeClusterMessage(text, "all")?.sender ?? "";
-    beats.set(sender, (beats.get(sender) ?? 0) + 1);
-  }
-  await bus.close();
-  assert.deepEqual(
-    [...beats.values()].filter((count) => count > 5),
-    [],
-  );
-  await introduce([a, ann], [b, bob]);
-});
+    const ear = new BackplaneLog();
+    const bus = new RedisBackplane({ url: redis.url }, ear);
+    bus.subscribe("rivulet:all");
+    await ear.until("up");
+    await processes[2]?.kill();
+    const before = ear.messages.length;
+    await Promise.all([untilSees(a, [bob]), untilSees(b, [ann]), here.announceUntil(3, 1)]);
+    const beats = new Map<string, number>();
+    for (const { text } of ear.messages.slice(before)) {
+      const sender = decodeClusterMessage(text, "all")?.sender ?? "";
+      beats.set(sender, (beats.get(sender) ?? 0) + 1);
+    }
+    await bus.close();
+    assert.deepEqual(
+      [...beats.values()].filter((count) => count > 5),
+      [],
+    );
+    await introduce([a, ann], [b, bob]);
+  },
+);

@@ -3,6 +3,7 @@ import { after, before, test } from "node:test";
 import { RedisBackplane } from "#signaling/cluster/redis.ts";
 import { backplaneContract } from "#test/contracts/backplane.ts";
 import { BackplaneLog } from "#test/contracts/backplane-ear.ts";
+import { fullTest } from "#test/support/full.ts";
 import { RedisServer } from "#test/support/redis-server.ts";
 
 let server: RedisServer;
@@ -57,7 +58,7 @@ test("a Redis that is not there at the start is reported once, and found when it
   await plane.close();
 });
 
-test("a Redis that holds its connections and never responds is given up", async () => {
+fullTest("a Redis that holds its connections and never responds is given up", async () => {
   const { plane, ear } = connect();
   await ear.until("up");
   server.freeze();

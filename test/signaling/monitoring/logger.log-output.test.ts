@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { LogOutput } from "#signaling/monitoring/logger.ts";
+import { fullTest } from "#test/support/full.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
@@ -46,29 +47,32 @@ function pipe(t: TestContext) {
   return { open, fill, read };
 }
 
-test("lines that nobody reads wait, come in their order, and those that were too many are counted", async (t) => {
-  const { open, fill, read } = pipe(t);
-  const output = new LogOutput(open(constants.O_WRONLY | constants.O_NONBLOCK));
-  output.write("first\n");
-  assert.equal(read(), "first\n", "what can be written is written at once");
-  fill();
-  const line = (n: number) => `${n} ${"é".repeat(500)}\n`;
-  for (let n = 0; n < 1200; n++) output.write(line(n));
-  let text = read();
-  await waitFor(() => {
-    text += read();
-    return text.includes("were dropped") && text.endsWith("}\n");
-  });
-  const lines = text.split("\n");
-  const { lines: lost, level } = JSON.parse(lines.at(-2) ?? "");
-  const kept = lines.length - 2;
-  assert.deepEqual([level, kept + lost], ["warn", 1200]);
-  assert.ok(kept > 1000, `${kept} lines waited`);
-  assert.equal(
-    `${lines.slice(0, kept).join("\n")}\n`,
-    Array.from({ length: kept }, (_, n) => line(n)).join(""),
-  );
-});
+fullTest(
+  "lines that nobody reads wait, come in their order, and those that were too many are counted",
+  async (t) => {
+    const { open, fill, read } = pipe(t);
+    const output = new LogOutput(open(constants.O_WRONLY | constants.O_NONBLOCK));
+    output.write("first\n");
+    assert.equal(read(), "first\n", "what can be written is written at once");
+    fill();
+    const line = (n: number) => `${n} ${"é".repeat(500)}\n`;
+    for (let n = 0; n < 1200; n++) output.write(line(n));
+    let text = read();
+    await waitFor(() => {
+      text += read();
+      return text.includes("were dropped") && text.endsWith("}\n");
+    });
+    const lines = text.split("\n");
+    const { lines: lost, level } = JSON.parse(lines.at(-2) ?? "");
+    const kept = lines.length - 2;
+    assert.deepEqual([level, kept + lost], ["warn", 1200]);
+    assert.ok(kept > 1000, `${kept} lines waited`);
+    assert.equal(
+      `${lines.slice(0, kept).join("\n")}\n`,
+      Array.from({ length: kept }, (_, n) => line(n)).join(""),
+    );
+  },
+);
 
 const LOGS: readonly (readonly [name: string, open: (pipe: Pipe) => number | "pipe"])[] = [
   ["whose reader is gone", () => "pipe"],

@@ -12,12 +12,15 @@ function run(viewers: number, settings: EventSettings, hasPeers = true) {
 }
 
 for (const hashes of casesOf(["service", "manifest"] as const))
-  test(`an origin for two copies serves six viewers the best rendition, with hashes from a ${hashes}`, () => {
-    const { offload, players, stallRatio } = run(6, { hashes, scripts: "origin" });
-    assert.ok(offload >= 0.7, `${offload}`);
-    assert.ok(stallRatio < 0.01, `${stallRatio}`);
-    for (const { renditions } of players) assert.deepEqual(renditions.slice(-5), [2, 2, 2, 2, 2]);
-  });
+  fullTest(
+    `an origin for two copies serves six viewers the best rendition, with hashes from a ${hashes}`,
+    () => {
+      const { offload, players, stallRatio } = run(6, { hashes, scripts: "origin" });
+      assert.ok(offload >= 0.7, `${offload}`);
+      assert.ok(stallRatio < 0.01, `${stallRatio}`);
+      for (const { renditions } of players) assert.deepEqual(renditions.slice(-5), [2, 2, 2, 2, 2]);
+    },
+  );
 
 test("without Rivulet it does not", () => {
   assert.ok(run(6, { scripts: "origin" }, false).topShare < 0.1);

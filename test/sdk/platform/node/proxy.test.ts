@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { fetchThrough, openProxies, proxyFor } from "#sdk/platform/node/proxy.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { fullTest } from "#test/support/full.ts";
 import { makeCertificate } from "../../../support/certificate.ts";
 import { plant, startCli } from "../../../support/cli/run-cli.ts";
 import { startConnectProxy } from "../../../support/connect-proxy.ts";
@@ -42,26 +43,29 @@ test("files are sent where only a proxy with a password leads to the signaling s
   assert.deepEqual(proxy.asked, [way, way]);
 });
 
-test("a share's page is loaded through the proxy too, and no message shows the proxy's password", async (context) => {
-  const origin = await startTestOrigin({
-    files: new Map([["/share.json", new TextEncoder().encode('{"signal":"ws://127.0.0.1:9/"}')]]),
-  });
-  context.after(() => origin.close());
-  const proxy = await startConnectProxy({ user: "me:right" });
-  context.after(() => proxy.close());
-  const send = (password: string) =>
-    startCli(context, ["send", "package.json", "--page", `${origin.url}/`], {
-      ...NONE,
-      HTTP_PROXY: `http://me:${password}@${proxy.host}`,
-      no_proxy: "127.0.0.1:9",
+fullTest(
+  "a share's page is loaded through the proxy too, and no message shows the proxy's password",
+  async (context) => {
+    const origin = await startTestOrigin({
+      files: new Map([["/share.json", new TextEncoder().encode('{"signal":"ws://127.0.0.1:9/"}')]]),
     });
-  await send("right").said(/signaling server ws:\/\/127\.0\.0\.1:9\/ cannot be reached/);
-  const { status, stderr } = await send("wrong").ended;
-  assert.equal(status, 1);
-  assert.match(stderr, /share\.json returned HTTP 407/);
-  assert.doesNotMatch(stderr, /wrong/);
-  assert.ok(proxy.asked.every(({ to }) => to === new URL(origin.url).host));
-});
+    context.after(() => origin.close());
+    const proxy = await startConnectProxy({ user: "me:right" });
+    context.after(() => proxy.close());
+    const send = (password: string) =>
+      startCli(context, ["send", "package.json", "--page", `${origin.url}/`], {
+        ...NONE,
+        HTTP_PROXY: `http://me:${password}@${proxy.host}`,
+        no_proxy: "127.0.0.1:9",
+      });
+    await send("right").said(/signaling server ws:\/\/127\.0\.0\.1:9\/ cannot be reached/);
+    const { status, stderr } = await send("wrong").ended;
+    assert.equal(status, 1);
+    assert.match(stderr, /share\.json returned HTTP 407/);
+    assert.doesNotMatch(stderr, /wrong/);
+    assert.ok(proxy.asked.every(({ to }) => to === new URL(origin.url).host));
+  },
+);
 
 test("the environment's proxies are read as curl reads them", () => {
   const P = "http://p.example:3128/";

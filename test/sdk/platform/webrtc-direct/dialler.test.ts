@@ -10,7 +10,7 @@ import { type Chromium, launchChromium } from "#test/support/chromium.ts";
 import { Coturn } from "#test/support/coturn.ts";
 import { endSoon } from "#test/support/end-soon.ts";
 import { launchFirefox } from "#test/support/firefox.ts";
-import { isFull } from "#test/support/full.ts";
+import { fullTest, isFull } from "#test/support/full.ts";
 import type * as Lab from "#test/support/platform/direct-lab.ts";
 import { echoing, forwardedListener, fromOutside } from "#test/support/platform/direct-stage.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
@@ -88,7 +88,7 @@ for (const [name, launch] of Object.entries(BROWSERS))
       assert.deepEqual(log, [`open ${nodeId}`, "frame", "closed"]);
     });
 
-    it("a dial whose DTLS handshake the listener never finishes begins again", async (context) => {
+    fullTest("a dial whose DTLS handshake the listener never finishes begins again", async (context) => {
       const { listener, router, log } = await forwardedListener(context, webRtc);
       const isStun = ([first = 0]: Uint8Array) => first < 2;
       router.drops = (packet, port) => port === router.senders()[0] && !isStun(packet);

@@ -11,7 +11,7 @@ const upTo = (count: number) => [...Array(count).keys()];
 const heardOf = (member: SimMember, author: SimMember) =>
   member.heard.filter(({ from }) => from === author.id).map(({ value }) => value);
 
-test("twelve members all connect to each other, once; the thirteenth to five of them", async () => {
+fullTest("twelve members all connect to each other, once; the thirteenth to five of them", async () => {
   const world = new SimRoom();
   const members = await world.gather(12, 300);
   assert.deepEqual(

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
 import { type Frame, NOTHING, type SignedFrame, signedBytes, writeFrame } from "#sdk/room/mesh/frames.ts";
 import { type SimMember, SimRoom } from "#test/simulator/room/world.ts";
+import { fullTest } from "#test/support/full.ts";
 
 /** Ann and Bob cannot connect, so all between them goes through the relay. */
 async function relayed() {
@@ -158,7 +159,7 @@ test("what a relay holds back comes from another neighbour, though it passes sta
   assert.deepEqual(bob.values, ["censored"]);
 });
 
-test("a member that floods is cut off, and seen to leave", async () => {
+fullTest("a member that floods is cut off, and seen to leave", async () => {
   const world = new SimRoom();
   const [flooder, other] = await world.gather(2);
   flooder.upBytesPerSecond = Number.POSITIVE_INFINITY;

@@ -3,6 +3,7 @@ import { concatBytes, GIB } from "#sdk/base/bytes.ts";
 import { blobCrcs, crc32 } from "#sdk/share/browser/crc32.ts";
 import { receivedFile } from "#sdk/share/browser/opfs-sink.ts";
 import { type ChecksumWorker, directory, fileHeader, zipFile } from "#sdk/share/browser/zip.ts";
+import { fullTest } from "#test/support/full.ts";
 import {
   bytesFor,
   CROSSING,
@@ -139,7 +140,7 @@ describe("the records of an archive", () => {
     equal(header.byteLength, long + 20);
   });
 
-  it("use ZIP64 at the end for many files, or for a far directory", () => {
+  fullTest("use ZIP64 at the end for many files, or for a far directory", () => {
     const many = Array.from({ length: 70_000 }, () => entry(1, 0));
     equal(zipEnd(concatBytes(directory(many, 1000))).count, 70_000);
     const far = zipEnd(concatBytes(directory([entry(1, 0)], 12 * GIB)));

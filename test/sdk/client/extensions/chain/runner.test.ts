@@ -42,11 +42,14 @@ async function watching(t: TestContext, count: number, environment: Partial<Envi
   return { ...site, ...stream, viewers, play, ends, problems };
 }
 
-test("four viewers who want a segment of 2 MB at the same moment cost the origin one entry", async (t) => {
-  const { play, links, manifests, ends, problems } = await watching(t, 4);
-  for (const name of ["1.ts", "2.ts", "3.ts"]) await play(name, 2_000_000);
-  assert.deepEqual([links(), manifests(), ends(), problems()], [[1165, 1165, 1165], 0, [], []]);
-});
+fullTest(
+  "four viewers who want a segment of 2 MB at the same moment cost the origin one entry",
+  async (t) => {
+    const { play, links, manifests, ends, problems } = await watching(t, 4);
+    for (const name of ["1.ts", "2.ts", "3.ts"]) await play(name, 2_000_000);
+    assert.deepEqual([links(), manifests(), ends(), problems()], [[1165, 1165, 1165], 0, [], []]);
+  },
+);
 
 test("one request brings the entries of several renditions; after too many, or a restart, the manifest does", async (t) => {
   const { play, publish, restart, links, manifests, ends } = await watching(t, 2);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fullTest } from "#test/support/full.ts";
 import { bytesOf } from "../../../../support/client/sample.ts";
 import { bytesIn, VIDEO } from "../../../../support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../../support/client/stream-site.ts";
@@ -54,7 +55,7 @@ test("the playlist's query is sent with the request for its manifest", async (t)
   assert.ok(requested.includes("/rivulet.json?token=a"), requested.join());
 });
 
-test("50 changes of source leave 16 manifests open, and the last 8 once they are idle", async (t) => {
+fullTest("50 changes of source leave 16 manifests open, and the last 8 once they are idle", async (t) => {
   const { film, listBeside, viewer, server } = await openStreamSite(t);
   let skippedMs = 0;
   const { rivulet, load } = viewer({}, { now: () => performance.now() + skippedMs });
