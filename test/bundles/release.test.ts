@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { VERSION } from "#sdk/base/version.ts";
 import { filesIn, plant } from "#test/support/cli/run-cli.ts";
+import { fullTest } from "#test/support/full.ts";
 import { release, typeIn } from "#test/support/project.ts";
 import { root } from "../../scripts/root.mjs";
 
@@ -12,17 +13,20 @@ const [top, sdk, signaling, demo] = [".", "packages/sdk", "packages/signaling", 
   JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8")),
 );
 
-test("npm run release names both tarballs with the right checksums, and the script's integrity", async () => {
-  const { folder, printed } = await release();
-  const names = [`rivulet-sdk-${VERSION}.tgz`, `rivulet-signaling-${VERSION}.tgz`];
-  assert.equal(
-    await typeIn(folder, "LC_ALL=C sha256sum -c SHA256SUMS"),
-    names.map((name) => `${name}: OK\n`).join(""),
-  );
-  const hash = createHash("sha256").update(readFileSync(join(root, "packages/sdk/dist/rivulet.js")));
-  for (const text of [...names, `sha256-${hash.digest("base64")}`])
-    assert.ok(printed.includes(text), printed);
-});
+fullTest(
+  "npm run release names both tarballs with the right checksums, and the script's integrity",
+  async () => {
+    const { folder, printed } = await release();
+    const names = [`rivulet-sdk-${VERSION}.tgz`, `rivulet-signaling-${VERSION}.tgz`];
+    assert.equal(
+      await typeIn(folder, "LC_ALL=C sha256sum -c SHA256SUMS"),
+      names.map((name) => `${name}: OK\n`).join(""),
+    );
+    const hash = createHash("sha256").update(readFileSync(join(root, "packages/sdk/dist/rivulet.js")));
+    for (const text of [...names, `sha256-${hash.digest("base64")}`])
+      assert.ok(printed.includes(text), printed);
+  },
+);
 
 for (const [name, code, others] of [
   ["sdk", /^dist\/(.*\.js|.*\.d\.ts|rivulet[\w-]*\.js\.map)$/, ["dist/THIRD-PARTY-LICENSES.txt"]],
@@ -32,12 +36,15 @@ for (const [name, code, others] of [
     ["dist/THIRD-PARTY-LICENSES.txt", "dist/status.html"],
   ],
 ] as const)
-  test(`the tarball of ${name} has its code, licence, README and changelog, and nothing else`, async (t) => {
-    const folder = plant(t);
-    await typeIn(folder, `tar xzf ${(await release())[name]} --strip-components 1`);
-    const rest = filesIn(folder).filter((file) => !code.test(file));
-    assert.deepEqual(rest, ["CHANGELOG.md", "LICENSE", "README.md", ...others, "package.json"]);
-  });
+  fullTest(
+    `the tarball of ${name} has its code, licence, README and changelog, and nothing else`,
+    async (t) => {
+      const folder = plant(t);
+      await typeIn(folder, `tar xzf ${(await release())[name]} --strip-components 1`);
+      const rest = filesIn(folder).filter((file) => !code.test(file));
+      assert.deepEqual(rest, ["CHANGELOG.md", "LICENSE", "README.md", ...others, "package.json"]);
+    },
+  );
 
 test("the packages, the changelog and the docs name the version that the code does", async () => {
   assert.deepEqual([top.version, sdk.version, signaling.version], [VERSION, VERSION, VERSION]);

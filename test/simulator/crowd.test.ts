@@ -57,7 +57,7 @@ test("the same seed gives the same trace, and another seed a different one", () 
   assert.notEqual(hashes[0], hashes[2]);
 });
 
-test("under churn, every remaining visitor finishes", () => {
+fullTest("under churn, every remaining visitor finishes", () => {
   const world = crowded(5, isFull ? 24 : 10);
   for (let at = 6; at < 30; at += 2) {
     world.queue.at(at * second, () => {
@@ -71,7 +71,7 @@ test("under churn, every remaining visitor finishes", () => {
     if (!hasLeft) for (const { doneAt } of consumers) assert.notEqual(doneAt, undefined);
 });
 
-test("with two upload slots, peers are choked in turn and still get everything from each other", () => {
+fullTest("with two upload slots, peers are choked in turn and still get everything from each other", () => {
   const world = new World({ seed: 6 });
   const engine = { uploadSlots: 2 };
   seeder(world, VIDEO, { engine, link: { upBytesPerSecond: 5e6, downBytesPerSecond: 5e6, latencyMs: 20 } });

@@ -64,7 +64,7 @@ fullTest(
   },
 );
 
-test("`maxSlowdown` trades time for bytes, and keeps its limit", () => {
+fullTest("`maxSlowdown` trades time for bytes, and keeps its limit", () => {
   const aloneMs = pageRound("city", { holders: 0, maxSlowdown: 3 }).download.ms;
   assert.equal(aloneMs, pageRound("city", { holders: 0 }).download.ms, "without peers nothing waits");
   const { ms, offload } = pageRound("city", { holders: 1, maxSlowdown: 3 }).download;
@@ -115,12 +115,12 @@ for (const [what, files, holderMbit] of [
     assert.ok(shared.ms <= 1.1 * alone.ms + 300, `${shared.ms} ms, alone ${alone.ms}`);
   });
 
-test("a very slow peer causes short range requests only for the first second", () => {
+fullTest("a very slow peer causes short range requests only for the first second", () => {
   const [small, large] = [10_000_000, 40_000_000].map((size) => chain({ sizes: [size] }, 0.1).requests);
   assert.ok(Number(large) - Number(small) <= 10, `${small} and ${large} requests`);
 });
 
-test("too low an estimate, which a peer keeps up with, is corrected when it expires", () => {
+fullTest("too low an estimate, which a peer keeps up with, is corrected when it expires", () => {
   const files = { sizes: [20_000_000], estimate: 500_000 };
   const [alone, shared] = [chain(files), chain(files, 10)];
   assert.ok(shared.ms <= 1.1 * alone.ms + 3300, `${shared.ms} ms, alone ${alone.ms}`);

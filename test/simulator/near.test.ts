@@ -59,20 +59,23 @@ fullTest("a full seeder frees a slot for a nearby peer, and keeps it while newco
   assert.ok(others.filter((host) => !source.connections.isOpen(host.peer)).length >= 6);
 });
 
-test("four networks of thirty peers form one swarm, with a third of its connections or more between them", () => {
-  const world = rankingWorld(3);
-  const networkOf = (host: SimHost): number => host.index % 4;
-  for (let i = 0; i < 120; i++) {
-    idler(world, `network ${i % 4}`);
-    world.run(world.queue.now + 10);
-  }
-  world.run(world.queue.now + 5 * second);
-  const reached = new Set(world.hosts.slice(0, 1));
-  for (const host of reached) for (const other of host.connections.open) reached.add(other);
-  assert.equal(reached.size, 120);
-  const isNear = world.hosts.flatMap((host) =>
-    host.connections.open.map((to) => networkOf(to) === networkOf(host)),
-  );
-  const nearShare = isNear.filter(Boolean).length / isNear.length;
-  assert.ok(nearShare < 2 / 3, `${nearShare}`);
-});
+fullTest(
+  "four networks of thirty peers form one swarm, with a third of its connections or more between them",
+  () => {
+    const world = rankingWorld(3);
+    const networkOf = (host: SimHost): number => host.index % 4;
+    for (let i = 0; i < 120; i++) {
+      idler(world, `network ${i % 4}`);
+      world.run(world.queue.now + 10);
+    }
+    world.run(world.queue.now + 5 * second);
+    const reached = new Set(world.hosts.slice(0, 1));
+    for (const host of reached) for (const other of host.connections.open) reached.add(other);
+    assert.equal(reached.size, 120);
+    const isNear = world.hosts.flatMap((host) =>
+      host.connections.open.map((to) => networkOf(to) === networkOf(host)),
+    );
+    const nearShare = isNear.filter(Boolean).length / isNear.length;
+    assert.ok(nearShare < 2 / 3, `${nearShare}`);
+  },
+);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
-import { casesOf } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { DOWNLOAD, link, metrics, PAGE, seeder, summary, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import { World } from "./world.ts";
@@ -133,7 +133,7 @@ test("a want that is cancelled stops the origin and the peers", () => {
   assert.equal(world.origin.bytes, bytes);
 });
 
-test("nobody has more connections than the cap, whoever dials", () => {
+fullTest("nobody has more connections than the cap, whoever dials", () => {
   const world = new World({ seed: 9 });
   const engine = { maxConnections: 3, targetConnections: 3 };
   for (let i = 0; i < 12; i++) visitor(world, FILE, { ...FAST, engine });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
+import { fullTest } from "#test/support/full.ts";
 import { link, PAGE, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import { World } from "./world.ts";
@@ -28,13 +29,16 @@ test("an origin that ignores Range gets one request for the whole file, and late
   assert.ok(second_.host.usefulPeerBytes > 9_000_000);
 });
 
-test("two simultaneous visitors of an origin that ignores Range both finish, with at most two copies", () => {
-  const world = new World({ seed: 2, origin: { ranges: false } });
-  for (let i = 0; i < 2; i++) visitor(world, FILE, FAST);
-  world.settle(60 * second);
-  assert.equal(world.wanting.length, 0);
-  assert.ok(world.copies(FILE) <= 2.05, `${world.copies(FILE)}`);
-});
+fullTest(
+  "two simultaneous visitors of an origin that ignores Range both finish, with at most two copies",
+  () => {
+    const world = new World({ seed: 2, origin: { ranges: false } });
+    for (let i = 0; i < 2; i++) visitor(world, FILE, FAST);
+    world.settle(60 * second);
+    assert.equal(world.wanting.length, 0);
+    assert.ok(world.copies(FILE) <= 2.05, `${world.copies(FILE)}`);
+  },
+);
 
 test("an origin that returns 503 for a second is retried, and no want fails", () => {
   const world = new World({ seed: 3, origin: { outages: [[0, 1.2 * second]] } });

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { fullTest } from "#test/support/full.ts";
 import { brokenRules } from "./rules.ts";
 import { readSourceTree } from "./source-tree.ts";
 
@@ -13,7 +14,7 @@ test("imports run downward, without circles, through the published doors", () =>
   assert.deepEqual(brokenRules(files), []);
 });
 
-test("the scanner sees at least every import that esbuild sees", async () => {
+fullTest("the scanner sees at least every import that esbuild sees", async () => {
   const { metafile } = await build({
     absWorkingDir: root,
     entryPoints: files.map((file) => file.path),

@@ -131,7 +131,7 @@ describe("the demo's live page", () => {
     await viewer.context.close();
   });
 
-  it("waits for a channel that is not on air, says so, and plays it once it is", async () => {
+  fullTest("waits for a channel that is not on air, says so, and plays it once it is", async () => {
     demo.site.origin.faults.set("/live/index.m3u8", { status: 404 });
     const viewer = await demo.open("/live.html");
     await viewer.until(

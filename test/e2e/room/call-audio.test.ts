@@ -68,27 +68,30 @@ describe("a call's audio", () => {
   });
   after(() => Promise.all([stage?.close(), firefox?.close()]));
 
-  it("is mono by default, has the bitrate of its own stream, and turns stereo in both directions", async (t) => {
-    const enter = stage.room(t);
-    const [ann, ben] = [await enter(), await enter()];
-    for (const each of [ann, ben]) await each.run(() => here.join());
-    await ann.run(() => here.sendTones({ label: "music", audioBitsPerSecond: 80_000 }));
-    await expectAudio(t, [ben, ann], ["mono", 80]);
-    await ann.run(() => here.sent.stop());
-    await ann.run(() => here.sendTones({ label: "music" }));
-    await expectAudio(t, [ben, ann], ["mono", 32]);
-    await ann.run(() => here.sent.stop());
-    await Promise.all([
-      ann.run((options) => here.sendTones(options), MUSIC),
-      ben.run((options) => here.sendTones(options), { ...MUSIC, audioBitsPerSecond: 256_000 }),
-    ]);
-    await Promise.all([
-      expectAudio(t, [ben, ann], ["stereo", 128]),
-      expectAudio(t, [ann, ben], ["stereo", 256]),
-    ]);
-    for (const each of [ann, ben]) assert.deepEqual(await connectionStates(each), ["stable"]);
-    await assertNoProblems(ann, ben);
-  });
+  fullTest(
+    "is mono by default, has the bitrate of its own stream, and turns stereo in both directions",
+    async (t) => {
+      const enter = stage.room(t);
+      const [ann, ben] = [await enter(), await enter()];
+      for (const each of [ann, ben]) await each.run(() => here.join());
+      await ann.run(() => here.sendTones({ label: "music", audioBitsPerSecond: 80_000 }));
+      await expectAudio(t, [ben, ann], ["mono", 80]);
+      await ann.run(() => here.sent.stop());
+      await ann.run(() => here.sendTones({ label: "music" }));
+      await expectAudio(t, [ben, ann], ["mono", 32]);
+      await ann.run(() => here.sent.stop());
+      await Promise.all([
+        ann.run((options) => here.sendTones(options), MUSIC),
+        ben.run((options) => here.sendTones(options), { ...MUSIC, audioBitsPerSecond: 256_000 }),
+      ]);
+      await Promise.all([
+        expectAudio(t, [ben, ann], ["stereo", 128]),
+        expectAudio(t, [ann, ben], ["stereo", 256]),
+      ]);
+      for (const each of [ann, ben]) assert.deepEqual(await connectionStates(each), ["stable"]);
+      await assertNoProblems(ann, ben);
+    },
+  );
 
   it("is captured in stereo without voice processing, unless a constraint asks for it", async (t) => {
     const ann = await stage.room(t)();

@@ -81,14 +81,17 @@ describe("a call and other windows", () => {
     await requests(viewer, 90);
   }
 
-  it("plays in a frame's element at its size, follows it between documents, and pauses with the frame", async (t) => {
-    const [viewer, sender] = await watching(t);
-    await viewer.run(FRAME);
-    await followsElement(viewer, sender);
-    await viewer.run(() => other.frameElement?.remove());
-    await requests(viewer, 0);
-    await assertNoProblems(viewer, sender);
-  });
+  fullTest(
+    "plays in a frame's element at its size, follows it between documents, and pauses with the frame",
+    async (t) => {
+      const [viewer, sender] = await watching(t);
+      await viewer.run(FRAME);
+      await followsElement(viewer, sender);
+      await viewer.run(() => other.frameElement?.remove());
+      await requests(viewer, 0);
+      await assertNoProblems(viewer, sender);
+    },
+  );
 
   it("sends a frame's stream and track", async (t) => {
     const ann = await stage.room(t)();

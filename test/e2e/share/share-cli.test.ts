@@ -38,7 +38,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
 
   const sentBytes = (stderr: string) => Number(/Stopped: ([\d.]+) MiB sent/.exec(stderr)?.[1]) * MIB;
 
-  it("stay accessible to their owner under any umask", async (context) => {
+  fullTest("stay accessible to their owner under any umask", async (context) => {
     const to = join(plant(context), "new");
     const { link } = await send(context, join(plant(context, { "trip/a": "1" }), "trip"));
     const env = { NODE_OPTIONS: "--import=data:text/javascript,process.umask(0o377)" };

@@ -97,7 +97,7 @@ fullTest(
   },
 );
 
-test("a share of several files is refused, and nothing is written", UNLESS_STUCK, async (t) => {
+fullTest("a share of several files is refused, and nothing is written", UNLESS_STUCK, async (t) => {
   const env = await signalOf(t);
   const [, link = ""] = await startCli(t, ["send", plant(t, { a: "1", b: "2" })], env).said(LINK);
   const { status, stdout, stderr } = await startCli(t, ["get", link, "--stdout", "--json"], env).ended;

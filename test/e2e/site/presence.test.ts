@@ -8,7 +8,7 @@ import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
 import { MAX_MANIFEST_BYTES } from "#sdk/content/limits.ts";
 import { CATALOGUE } from "#sdk/platform/store/indexeddb-records.ts";
-import { fullTest } from "#test/support/full.ts";
+import { fullTest, isFull } from "#test/support/full.ts";
 import { blankPage, openStage, type StageOptions, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "#test/support/pages/visit.ts";
 import type { TestOrigin } from "#test/support/test-origin.ts";
@@ -146,7 +146,9 @@ test("the offer of a page with an engine wakes the first visitor, who serves wha
   const first = await visit();
   await heard(first, "peers");
   await load(first, "b.bin", "{ headers: { authorization: 'secret' } }");
-  await play(first, ["b.bin"], "{ headers: { authorization: 'secret' } }");
+  // A player that never gets ahead delays the engine by ten seconds.
+  const dueInMs = isFull ? 0 : 30_000;
+  await play(first, ["b.bin"], `{ headers: { authorization: 'secret' }, playback: { dueInMs: ${dueInMs} } }`);
   await load(first, "a.bin");
   await first.page.evaluate("pieces = []; void Rivulet.current.on('piece', ({ path }) => pieces.push(path))");
   const second = await stage.open("/bench.html");

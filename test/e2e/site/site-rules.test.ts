@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
+import { fullTest } from "#test/support/full.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
@@ -101,7 +102,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     await viewer.close();
   });
 
-  it("lets a worker become active that the site registers after Rivulet's", async () => {
+  fullTest("lets a worker become active that the site registers after Rivulet's", async () => {
     servePage(stage, "/later-sw.js", "onfetch = () => undefined;");
     const viewer = await openPage(workerTag(stage));
     assert.equal(await controlled(viewer.page), true);

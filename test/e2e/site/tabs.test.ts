@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
-import { casesOf } from "../../support/full.ts";
+import { casesOf, fullTest } from "../../support/full.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -73,46 +73,49 @@ describe("the tabs of one browser", () => {
     ["with a worker", "/worker.html"],
     ["without one", "/alone.html"],
   ] as const)) {
-    it(`finish what the leader was getting when it is closed, and fetch nothing verified twice, ${how}`, async () => {
-      const lone = await stage.open(path);
-      const second = await openTab(stage, lone, path);
-      await second.evaluate(() => (window as unknown as PageWindow).Rivulet.current.ready);
-      if (path === "/worker.html") await controlled(second);
-      assert.equal(await roleOf(second), "follower");
-      stage.origin.log.reset();
-      stage.origin.pace.bytesPerSecond = 3_000_000;
-      const getting = second.evaluate(async (withWorker) => {
-        const { current } = (window as unknown as PageWindow).Rivulet;
-        const response = await (withWorker ? fetch : current.fetch.bind(current))("/assets/video.bin");
-        const body = await response.arrayBuffer();
-        const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", body));
-        return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
-      }, path === "/worker.html");
-      const asked = () =>
-        stage.origin.log.requests("/assets/video.bin").filter(({ method }) => method === "GET");
-      const sent = async () => stage.origin.log.bytes("/assets/video.bin");
-      const half = (bytes: number) => bytes > VIDEO_BYTES / 2;
-      await waitFor(sent, { until: half, seconds: 20, otherwise: "The video did not come" });
-      // From here on nothing comes, so that what the page was given is known when the leader is closed.
-      let release: () => void = () => undefined;
-      stage.origin.pace.held = new Promise<void>((resolve) => {
-        release = resolve;
-      });
-      const given = await settled(async () => (await stats(lone)).originBytes);
-      const askedByLeader = asked().length;
-      await lone.page.close();
-      stage.origin.pace.bytesPerSecond = undefined;
-      release();
-      assert.equal(await getting, stage.hashes.get("video.bin"));
-      const look = () => roleOf(second);
-      await waitFor(look, { until: (role) => role === "leader", seconds: 5, otherwise: "Nobody led" });
-      const later = asked()
-        .slice(askedByLeader)
-        .map(({ range }) => Number(/^bytes=(\d+)-/.exec(range ?? "")?.[1] ?? 0));
-      assert.ok(given > VIDEO_BYTES / 4, `${given} bytes were given`);
-      assert.ok(Math.min(...later) >= given, `after ${given} bytes, asked again from ${later}`);
-      await lone.close();
-    });
+    fullTest(
+      `finish what the leader was getting when it is closed, and fetch nothing verified twice, ${how}`,
+      async () => {
+        const lone = await stage.open(path);
+        const second = await openTab(stage, lone, path);
+        await second.evaluate(() => (window as unknown as PageWindow).Rivulet.current.ready);
+        if (path === "/worker.html") await controlled(second);
+        assert.equal(await roleOf(second), "follower");
+        stage.origin.log.reset();
+        stage.origin.pace.bytesPerSecond = 3_000_000;
+        const getting = second.evaluate(async (withWorker) => {
+          const { current } = (window as unknown as PageWindow).Rivulet;
+          const response = await (withWorker ? fetch : current.fetch.bind(current))("/assets/video.bin");
+          const body = await response.arrayBuffer();
+          const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", body));
+          return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
+        }, path === "/worker.html");
+        const asked = () =>
+          stage.origin.log.requests("/assets/video.bin").filter(({ method }) => method === "GET");
+        const sent = async () => stage.origin.log.bytes("/assets/video.bin");
+        const half = (bytes: number) => bytes > VIDEO_BYTES / 2;
+        await waitFor(sent, { until: half, seconds: 20, otherwise: "The video did not come" });
+        // From here on nothing comes, so that what the page was given is known when the leader is closed.
+        let release: () => void = () => undefined;
+        stage.origin.pace.held = new Promise<void>((resolve) => {
+          release = resolve;
+        });
+        const given = await settled(async () => (await stats(lone)).originBytes);
+        const askedByLeader = asked().length;
+        await lone.page.close();
+        stage.origin.pace.bytesPerSecond = undefined;
+        release();
+        assert.equal(await getting, stage.hashes.get("video.bin"));
+        const look = () => roleOf(second);
+        await waitFor(look, { until: (role) => role === "leader", seconds: 5, otherwise: "Nobody led" });
+        const later = asked()
+          .slice(askedByLeader)
+          .map(({ range }) => Number(/^bytes=(\d+)-/.exec(range ?? "")?.[1] ?? 0));
+        assert.ok(given > VIDEO_BYTES / 4, `${given} bytes were given`);
+        assert.ok(Math.min(...later) >= given, `after ${given} bytes, asked again from ${later}`);
+        await lone.close();
+      },
+    );
   }
 
   it("give a page of a new deployment what is published now, while one of the last is still open", async () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { fold, hasWords, wordsOf } from "#sdk/base/text-search.ts";
+import { fullTest } from "#test/support/full.ts";
 
 const { compare } = new Intl.Collator("en", { sensitivity: "base" });
 const finds = (query: string, name: string): boolean => hasWords(fold(name), wordsOf(query));
@@ -62,7 +63,7 @@ test("a query is split at any space, and its words are no patterns", () => {
   for (const query of ["alps andes", ".*", "\ud800"]) assert.ok(!finds(query, "Alps_2024.jpg"), query);
 });
 
-test("the device's locale changes nothing", () => {
+fullTest("the device's locale changes nothing", () => {
   const words = ["Århus", "Tromsø", "IĞDIR", "Müller", "chata", "Łódź"];
   const source = new URL("../../../packages/sdk/src/base/text-search.ts", import.meta.url);
   const script = `import { fold } from ${JSON.stringify(source)};

@@ -4,6 +4,7 @@ import { build } from "esbuild";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { deferred } from "#sdk/platform/timers.ts";
+import { fullTest } from "#test/support/full.ts";
 import { browserOptions } from "../../../scripts/build/browser.mjs";
 import { onlyPlugins } from "../../../scripts/build/plugins.mjs";
 import { liveManifestOf } from "../../support/client/sample.ts";
@@ -32,27 +33,30 @@ const without = (missing: string) => (need: string) =>
   need === missing ? Promise.reject(new RivuletError("unsupported-browser", "It is missing.")) : load(need);
 const FILM = "/film/index.m3u8";
 
-test("the core loads a player's plugins at the first segment, and seeds that even if they are late", async (t) => {
-  const { film, viewer, origin } = await openStreamSite(t, {});
-  const segments = film("/film", 4);
-  const [needs, arrival] = [[] as string[], deferred()];
-  const plugins = async (need: string) => {
-    needs.push(need);
-    if (need === "player") await arrival.promise;
-    return load(need);
-  };
-  const alice = viewer({}, { plugins }, Core);
-  await alice.rivulet.ready;
-  assert.deepEqual(needs, ["always"]);
-  const playback = { dueInMs: 0, playlist: origin.url + FILM };
-  await bytesIn(await alice.rivulet.fetch("/film/seg-3.ts", { playback }));
-  arrival.resolve();
-  await waitFor(() => alice.rivulet.stats.originBytes === SEGMENT_BYTES);
-  await alice.load(FILM, segments.slice(0, 3));
-  const bob = viewer({}, { plugins: load }, Core);
-  await bob.follow(FILM, segments);
-  assert.deepEqual([needs, bob.rivulet.stats.peerBytes], [["always", "player"], 3 * SEGMENT_BYTES]);
-});
+fullTest(
+  "the core loads a player's plugins at the first segment, and seeds that even if they are late",
+  async (t) => {
+    const { film, viewer, origin } = await openStreamSite(t, {});
+    const segments = film("/film", 4);
+    const [needs, arrival] = [[] as string[], deferred()];
+    const plugins = async (need: string) => {
+      needs.push(need);
+      if (need === "player") await arrival.promise;
+      return load(need);
+    };
+    const alice = viewer({}, { plugins }, Core);
+    await alice.rivulet.ready;
+    assert.deepEqual(needs, ["always"]);
+    const playback = { dueInMs: 0, playlist: origin.url + FILM };
+    await bytesIn(await alice.rivulet.fetch("/film/seg-3.ts", { playback }));
+    arrival.resolve();
+    await waitFor(() => alice.rivulet.stats.originBytes === SEGMENT_BYTES);
+    await alice.load(FILM, segments.slice(0, 3));
+    const bob = viewer({}, { plugins: load }, Core);
+    await bob.follow(FILM, segments);
+    assert.deepEqual([needs, bob.rivulet.stats.peerBytes], [["always", "player"], 3 * SEGMENT_BYTES]);
+  },
+);
 
 test("without the policy, or without admission behind a login, a page connects to nobody", async (t) => {
   const { visit } = await openSite(t);

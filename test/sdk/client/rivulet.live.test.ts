@@ -7,6 +7,7 @@ import { formatManifest } from "#sdk/content/manifest.ts";
 import type { PieceStore } from "#sdk/engine/ports.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { OPEN_POLICY } from "#sdk/protocol/signaling/policy.ts";
+import { fullTest } from "#test/support/full.ts";
 import { memoryStorage } from "../../support/client/memory-storage.ts";
 import { bytesOf, liveManifestOf, manifestOf, PIECE_BYTES } from "../../support/client/sample.ts";
 import { bytesIn, openSite } from "../../support/client/site.ts";
@@ -83,7 +84,7 @@ test("what no manifest lists in time comes from the page's own fetch, and the ne
   assert.deepEqual(plain, ["/1.ts"]);
 });
 
-test("a stream that begins with an unlisted advert stays with the page's live manifest", async (t) => {
+fullTest("a stream that begins with an unlisted advert stays with the page's live manifest", async (t) => {
   const { origin, visit, publish } = await streaming(t);
   const { rivulet, plain } = await visit();
   const playlist = `${origin.url}/session/index.m3u8`;

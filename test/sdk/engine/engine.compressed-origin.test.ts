@@ -10,7 +10,7 @@ import {
   PIECES,
   PLAIN_MS,
 } from "../../support/engine/compressed-download.ts";
-import { isFull } from "../../support/full.ts";
+import { fullTest, isFull } from "../../support/full.ts";
 
 const four = (holder: Holder) => Array<Holder>(4).fill(holder);
 /** `maxSlowdown`, the shared budget, and a few steps of the simulation. */
@@ -50,16 +50,19 @@ function randomDownload(seed: number): Download {
   };
 }
 
-test("whatever peers have and do, the origin sends at most the compressed file, and by default in time", () => {
-  for (const seed of [350, 1356, ...Array.from({ length: isFull ? 1500 : 15 }, (_, at) => at + 1)]) {
-    const download = randomDownload(seed);
-    const result = downloadCompressed(download);
-    const message = `seed ${seed}: ${JSON.stringify(result)}`;
-    assert.ok(result.originBytes <= COMPRESSED_BYTES && result.streams <= 1, message);
-    const isDefault = Object.keys(download.options ?? {}).length === 0;
-    assert.ok(result.ms <= (isDefault ? BUDGET_MS : Infinity), message);
-  }
-});
+fullTest(
+  "whatever peers have and do, the origin sends at most the compressed file, and by default in time",
+  () => {
+    for (const seed of [350, 1356, ...Array.from({ length: isFull ? 1500 : 15 }, (_, at) => at + 1)]) {
+      const download = randomDownload(seed);
+      const result = downloadCompressed(download);
+      const message = `seed ${seed}: ${JSON.stringify(result)}`;
+      assert.ok(result.originBytes <= COMPRESSED_BYTES && result.streams <= 1, message);
+      const isDefault = Object.keys(download.options ?? {}).length === 0;
+      assert.ok(result.ms <= (isDefault ? BUDGET_MS : Infinity), message);
+    }
+  },
+);
 
 test("peers send the end of the file while the origin sends its beginning, and both stop where they meet", () => {
   const { originBytes, peerBytes, ranges, ms } = downloadCompressed({

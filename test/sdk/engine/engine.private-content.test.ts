@@ -16,6 +16,7 @@ import {
   Visitor,
 } from "#test/support/engine/deployments.ts";
 import { CHUNK, CONTENT, of, Stage, sent } from "#test/support/engine/stage.ts";
+import { fullTest } from "#test/support/full.ts";
 
 const SEGMENT = file("segment", 6.5);
 const ADVERT = file("advert", 3);
@@ -136,7 +137,7 @@ test("new pieces are not requested until the store has responded, and then only 
   );
 });
 
-test("all pieces of a peer that is 900 segments ahead are known when we get there", () => {
+fullTest("all pieces of a peer that is 900 segments ahead are known when we get there", () => {
   const { one, other, first, second, talk } = viewers();
   const film = segments(900, 24);
   one.learns(first, ...film);
@@ -152,7 +153,7 @@ test("all pieces of a peer that is 900 segments ahead are known when we get ther
   assert.equal(other.copies(second, film[899] as Resource), 1);
 });
 
-test("sharing continues over more segments than a file list holds, in a window of constant size", () => {
+fullTest("sharing continues over more segments than a file list holds, in a window of constant size", () => {
   const { one, other, first, second, talk } = viewers();
   for (let from = 0; from < 2 * MAX_LISTED_FILES; from += 500) {
     const batch = segments(500, 1, from);

@@ -107,28 +107,31 @@ test("what cannot be sent gets one error, and the room goes on", async () => {
   assert.deepEqual([other.values, one.room.self.state], [["fine"], {}]);
 });
 
-test("a line of chat overtakes the largest message, and a sender that does not wait is told", async () => {
-  const world = new SimRoom();
-  const [one, other] = await world.gather(2);
-  const name = "n".repeat(64);
-  const lengths: number[] = [];
-  other.room.topic<Uint8Array>(name).on("message", ({ length }) => lengths.push(length));
-  const send = () =>
-    one.room
-      .topic(name)
-      .send(new Uint8Array(16 * MIB))
-      .catch(({ code }) => code);
-  const sent = [send(), send(), send(), send()];
-  await world.run(1 * second);
-  void one.say("quick");
-  await world.until(() => other.heard.length === 1, 1 * second);
-  await world.until(() => lengths.length === 1, 15 * second);
-  await world.settle(one.room.leave(), 3 * second);
-  assert.deepEqual(
-    [lengths, await Promise.all(sent)],
-    [[16 * MIB], [undefined, "destroyed", "destroyed", "send-queue-full"]],
-  );
-});
+fullTest(
+  "a line of chat overtakes the largest message, and a sender that does not wait is told",
+  async () => {
+    const world = new SimRoom();
+    const [one, other] = await world.gather(2);
+    const name = "n".repeat(64);
+    const lengths: number[] = [];
+    other.room.topic<Uint8Array>(name).on("message", ({ length }) => lengths.push(length));
+    const send = () =>
+      one.room
+        .topic(name)
+        .send(new Uint8Array(16 * MIB))
+        .catch(({ code }) => code);
+    const sent = [send(), send(), send(), send()];
+    await world.run(1 * second);
+    void one.say("quick");
+    await world.until(() => other.heard.length === 1, 1 * second);
+    await world.until(() => lengths.length === 1, 15 * second);
+    await world.settle(one.room.leave(), 3 * second);
+    assert.deepEqual(
+      [lengths, await Promise.all(sent)],
+      [[16 * MIB], [undefined, "destroyed", "destroyed", "send-queue-full"]],
+    );
+  },
+);
 
 fullTest("a sender keeps below the rate at which it would be taken for a flood", async () => {
   const world = new SimRoom();

@@ -254,7 +254,7 @@ test("one neighbour cannot replace another's records of a key, and all records a
   assert.equal(records.size, MAX_RECORDS);
 });
 
-test("pages that an outage has partitioned rejoin the ring", () => {
+fullTest("pages that an outage has partitioned rejoin the ring", () => {
   const world = newWorld();
   const pages = world.gather(30);
   const [one, superPeer] = [world.pick(pages), world.pick(world.superPeers)];

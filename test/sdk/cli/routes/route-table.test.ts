@@ -8,6 +8,7 @@ import { parseManifest } from "#sdk/content/manifest.ts";
 import { routeFinder } from "#sdk/content/routes.ts";
 import { choosePaths } from "#sdk/content/srcset.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";
+import { fullTest } from "#test/support/full.ts";
 
 const viewport = { width: 800, pixelRatio: 2, matches: (query: string) => query === "(min-width: 600px)" };
 
@@ -213,7 +214,7 @@ test("what the home page loads is no saving of the next page", async (t) => {
   assert.deepEqual(built.nextPageBytes, [0, 10]);
 });
 
-test("a large table is split, and is never put into the manifest", async (t) => {
+fullTest("a large table is split, and is never put into the manifest", async (t) => {
   const image = (n: number) => `a.png?${String(n).padStart(1300, "0")}`;
   const pages = Object.fromEntries(
     Array.from({ length: 201 }, (_, n) => [`${n}.html`, `<img src=${image(n)}>`]),

@@ -12,29 +12,33 @@ import {
 } from "#sdk/content/chain-entry.ts";
 import { playlist, stage } from "#test/support/cli/watch-stage.ts";
 import { resourceOf, STREAM } from "#test/support/client/sample.ts";
+import { fullTest } from "#test/support/full.ts";
 
-test("beside the manifest lie the newest links and an empty file for the next, which are never listed", async (t) => {
-  const { put, look, manifest, output, restart } = stage(t);
-  const names: string[] = [];
-  for (let n = 0; n <= 20; n++) {
-    names.push(`${n}.ts`);
-    put(`${n}.ts`, `segment ${n}`);
-    put("index.m3u8", playlist(names));
-    await look(2000);
-  }
-  assert.deepEqual(await look(60_000).then(() => look(60_000)), names);
-  const { key, number, folder } = readChainField(manifest().live?.chain) ?? assert.fail();
-  assert.deepEqual([number, folder], [20, "rivulet.json.chain/"]);
-  const after = (n: number) =>
-    splitChainEntries(readFileSync(`${output}.chain/${chainId(key)}-${n}`)).flatMap(
-      (link) => readChainEntry(STREAM, link).resources,
-    );
-  for (const n of [20, 19, 4]) assert.deepEqual(after(n), manifest().resources.slice(n + 1));
-  assert.equal(readdirSync(`${output}.chain`).length, KEPT_ENTRIES + 1);
-  restart();
-  await look();
-  assert.equal(readdirSync(`${output}.chain`).length, 1, "the earlier run's are removed");
-});
+fullTest(
+  "beside the manifest lie the newest links and an empty file for the next, which are never listed",
+  async (t) => {
+    const { put, look, manifest, output, restart } = stage(t);
+    const names: string[] = [];
+    for (let n = 0; n <= 20; n++) {
+      names.push(`${n}.ts`);
+      put(`${n}.ts`, `segment ${n}`);
+      put("index.m3u8", playlist(names));
+      await look(2000);
+    }
+    assert.deepEqual(await look(60_000).then(() => look(60_000)), names);
+    const { key, number, folder } = readChainField(manifest().live?.chain) ?? assert.fail();
+    assert.deepEqual([number, folder], [20, "rivulet.json.chain/"]);
+    const after = (n: number) =>
+      splitChainEntries(readFileSync(`${output}.chain/${chainId(key)}-${n}`)).flatMap(
+        (link) => readChainEntry(STREAM, link).resources,
+      );
+    for (const n of [20, 19, 4]) assert.deepEqual(after(n), manifest().resources.slice(n + 1));
+    assert.equal(readdirSync(`${output}.chain`).length, KEPT_ENTRIES + 1);
+    restart();
+    await look();
+    assert.equal(readdirSync(`${output}.chain`).length, 1, "the earlier run's are removed");
+  },
+);
 
 test("with two entries a second, full tails lead a viewer over the last 30 s", async (t) => {
   const { output } = stage(t);

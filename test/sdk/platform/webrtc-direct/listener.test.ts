@@ -10,6 +10,7 @@ import { writeDescription } from "#sdk/platform/webrtc-direct/description.ts";
 import { openListener } from "#sdk/platform/webrtc-direct/listener.ts";
 import { GARBAGE } from "#test/contracts/transport-ends.ts";
 import { endSoon } from "#test/support/end-soon.ts";
+import { fullTest } from "#test/support/full.ts";
 import { OWN_HOST } from "#test/support/own-host.ts";
 import { dialledName, dialPacket } from "#test/support/platform/dial-packets.ts";
 import { echoing, forwardedListener } from "#test/support/platform/direct-stage.ts";
@@ -28,7 +29,7 @@ after(async () => {
   endSoon();
 });
 
-test("two listeners have several concurrent connections with each other", async (context) => {
+fullTest("two listeners have several concurrent connections with each other", async (context) => {
   const { listener: one } = await forwardedListener(context, webRtc);
   const { listener: other } = await forwardedListener(context, webRtc);
   for (const [from, to] of [

@@ -186,7 +186,7 @@ test("without the server a neighbour introduces a pair again, and a newcomer wai
   await world.until(() => newcomer.room.members.size === 3 && one.room.status === "joined", 10 * second);
 });
 
-test("two halves that could not reach each other become one room", async () => {
+fullTest("two halves that could not reach each other become one room", async () => {
   const world = new SimRoom();
   world.cut(upTo(8).flatMap((one) => upTo(8).map((other) => [one, other + 8] as const)));
   const members = upTo(16).map(() => world.join());
@@ -199,7 +199,7 @@ test("two halves that could not reach each other become one room", async () => {
   await world.until(() => members.every(({ room }) => room.members.size === 15));
 });
 
-test("a pair that cannot connect tries less and less often", async () => {
+fullTest("a pair that cannot connect tries less and less often", async () => {
   const world = new SimRoom();
   world.cut([[0, 1]]);
   const [one] = await world.gather(3);

@@ -6,7 +6,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { byteWriter } from "#sdk/cli/standard-streams.ts";
 import { deferred } from "#sdk/platform/timers.ts";
 import { StreamSink } from "#sdk/share/terminal/stream-sink.ts";
-import { isFull } from "#test/support/full.ts";
+import { fullTest, isFull } from "#test/support/full.ts";
 import { MemorySource } from "#test/support/share/memory-disk.ts";
 import { inLab, someBytes } from "#test/support/share/share-lab.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -34,7 +34,7 @@ test("pieces are written in order and once, and a corrupt one never", async () =
   assert.equal(Buffer.concat(written).toString(), "abc");
 });
 
-test("a reader that stalls stops the download 16 MiB ahead", () =>
+fullTest("a reader that stalls stops the download 16 MiB ahead", () =>
   inLab(async (lab) => {
     const bytes = someBytes(28 * MIB);
     const sender = await lab.send({ "a.tar": bytes });
@@ -49,7 +49,8 @@ test("a reader that stalls stops the download 16 MiB ahead", () =>
     reader.resolve();
     await stalled.done;
     assert.ok(Buffer.concat(written).equals(bytes));
-  }));
+  }),
+);
 
 test("a receiver finishes beside one that has kept none of its pieces", () =>
   inLab(async (lab) => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseManifest } from "#sdk/content/manifest.ts";
+import { fullTest } from "#test/support/full.ts";
 import { mediaPlaylist } from "#test/support/signaling/manifest-stage.ts";
 import {
   cdn,
@@ -167,20 +168,23 @@ test("nor does a viewer get another's watermarked segments further ahead, after 
   assert.deepEqual(new Set(await hashes("/index.m3u8?token=a", "/0.ts")), new Set([hashOf("?token=a")]));
 });
 
-test("an origin with an ETag for each signature soon gets no more revalidations, as each is a download", async (t) => {
-  const origin = await cdn(
-    t,
-    signing(({ pathname }) => pathname),
-    { etagOf: (_body, { href }) => hashOf(href) },
-  );
-  const { list, clock } = await titleStage(t, [origin.url]);
-  for (let n = 0; n < 37; n++) {
-    for (const viewer of ["a", "b", "c"])
-      await list(`/index.m3u8?token=${viewer}`, `/${n}.ts?token=${viewer}`, { viewer });
-    clock.pass(4000);
-  }
-  assert.equal(origin.downloads().length, 40 + 5);
-});
+fullTest(
+  "an origin with an ETag for each signature soon gets no more revalidations, as each is a download",
+  async (t) => {
+    const origin = await cdn(
+      t,
+      signing(({ pathname }) => pathname),
+      { etagOf: (_body, { href }) => hashOf(href) },
+    );
+    const { list, clock } = await titleStage(t, [origin.url]);
+    for (let n = 0; n < 37; n++) {
+      for (const viewer of ["a", "b", "c"])
+        await list(`/index.m3u8?token=${viewer}`, `/${n}.ts?token=${viewer}`, { viewer });
+      clock.pass(4000);
+    }
+    assert.equal(origin.downloads().length, 40 + 5);
+  },
+);
 
 test("who cannot read the playlist or its segments gets no hashes, and harms no other viewer", async (t) => {
   const site = signing(({ pathname, search }) => (search === "?token=good" ? pathname : 403));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "@rivulet/sdk/protocol";
 import { type StunRates, StunResponder } from "#signaling/services/stun/responder.ts";
+import { fullTest } from "#test/support/full.ts";
 import { bindingRequest } from "../../../support/signaling/stun-client.ts";
 
 const REQUEST = bindingRequest();
@@ -32,7 +33,7 @@ test("an IPv6 /64 counts as one address", () => {
   );
 });
 
-test("very many sources neither grow the table beyond its size nor reset a source's limit", () => {
+fullTest("very many sources neither grow the table beyond its size nor reset a source's limit", () => {
   const { responder, served } = stage({ stunRate: 10_000_000, stunAddressRate: 10 });
   served("192.0.2.1", 20);
   for (let n = 0; n < 100_000; n++) served(`10.${n >> 16}.${(n >> 8) & 255}.${n & 255}`, 1);

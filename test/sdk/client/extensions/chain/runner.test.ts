@@ -51,18 +51,21 @@ fullTest(
   },
 );
 
-test("one request brings the entries of several renditions; after too many, or a restart, the manifest does", async (t) => {
-  const { play, publish, restart, links, manifests, ends } = await watching(t, 2);
-  for (let n = 0; n < 5; n++) await publish(`other-${n}.ts`, 9);
-  await play("1.ts");
-  assert.deepEqual([links().length, manifests()], [1, 0]);
-  for (let n = 0; n < 16; n++) await publish(`missed-${n}.ts`, 9);
-  await play("2.ts");
-  restart();
-  await play("3.ts");
-  await play("4.ts");
-  assert.deepEqual([links().length, manifests(), ends()], [2, 4, []]);
-});
+fullTest(
+  "one request brings the entries of several renditions; after too many, or a restart, the manifest does",
+  async (t) => {
+    const { play, publish, restart, links, manifests, ends } = await watching(t, 2);
+    for (let n = 0; n < 5; n++) await publish(`other-${n}.ts`, 9);
+    await play("1.ts");
+    assert.deepEqual([links().length, manifests()], [1, 0]);
+    for (let n = 0; n < 16; n++) await publish(`missed-${n}.ts`, 9);
+    await play("2.ts");
+    restart();
+    await play("3.ts");
+    await play("4.ts");
+    assert.deepEqual([links().length, manifests(), ends()], [2, 4, []]);
+  },
+);
 
 fullTest("viewers without peers request a tail by the same URLs, which caches can serve", async (t) => {
   const requests: string[] = [];

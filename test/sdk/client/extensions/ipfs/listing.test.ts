@@ -19,7 +19,7 @@ import { formatManifest, type Manifest, parseManifest } from "#sdk/content/manif
 import { matchesPiece } from "#sdk/content/piece-hash.ts";
 import { sha256 } from "#sdk/platform/node/peer-platform.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
-import { casesOf } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { CHUNK_BYTES, type Imported, importToIpfs, V0 } from "#test/support/ipfs.ts";
 import { Dag, FILE, FOLDER, type Link, SHARD } from "#test/support/ipfs-dag.ts";
 
@@ -238,7 +238,7 @@ test("an entry that no gateway finds is left out and reported, but a failing gat
   assert.match(problems.join("\n"), /^ipfs:\S+\/absent is left out .* HTTP 404\.$/);
 });
 
-test("a few blocks that describe endless files reach each limit", async () => {
+fullTest("a few blocks that describe endless files reach each limit", async () => {
   const wide = dag.node(FILE, many(1000, LEAF, 1));
   let shard = dag.node(SHARD, [], { more: [48, 8] });
   for (let level = 0; level < 20; level++) shard = dag.node(SHARD, many(8, shard), { more: [48, 8] });
@@ -253,7 +253,7 @@ test("a few blocks that describe endless files reach each limit", async () => {
     await assert.rejects(list(dag.at(root)), { code: "manifest-too-large", message });
 });
 
-test("a node that is cut or changed at any byte gives a valid manifest or a RivuletError", async () => {
+fullTest("a node that is cut or changed at any byte gives a valid manifest or a RivuletError", async () => {
   const shard = dag.node(SHARD, [{ to: LEAF, name: "0a" }], { more: [48, 8] });
   for (const root of [nested(1, 3), dag.node(FILE, many(3, LEAF, CHUNK_BYTES)), shard]) {
     const block = dag.blocks.get(String(root)) as Uint8Array;

@@ -69,7 +69,7 @@ const TRAITS = ["cookie", "x-region", "accept", "token"] as const;
 
 for (const seed of casesOf(
   Array.from({ length: 60 }, (_, n) => n + 1),
-  8,
+  3,
 ))
   test(`each viewer gets the bytes that the origin has for that viewer, seed ${seed}`, async (t) => {
     const random = seededRandom(seed);

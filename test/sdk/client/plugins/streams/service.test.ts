@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { concatBytes } from "#sdk/base/bytes.ts";
+import { fullTest } from "#test/support/full.ts";
 import { bytesOf } from "../../../../support/client/sample.ts";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "../../../../support/client/stream-site.ts";
 import { waitFor } from "../../../../support/wait-for.ts";
@@ -112,7 +113,7 @@ test("`streamId` lets viewers meet whose URLs have nothing in common", async (t)
   assert.equal(bob.rivulet.stats.peerBytes, 3 * SEGMENT_BYTES);
 });
 
-test("viewers of different titles stay alone", async (t) => {
+fullTest("viewers of different titles stay alone", async (t) => {
   const { film, viewer, server } = await openStreamSite(t, {});
   const viewers = [viewer(), viewer(), viewer()];
   for (const [at, one] of viewers.entries()) await one.play(`/${at}/index.m3u8`, film(`/${at}`, 3));

@@ -5,6 +5,7 @@ import { second } from "#sdk/base/time.ts";
 import { CAN_STRIPE } from "#sdk/protocol/capabilities.ts";
 import { decodeFrame, encodeFrame } from "#sdk/protocol/frame.ts";
 import { isShareMessage, writeShareMessage } from "#sdk/share/format/messages.ts";
+import { fullTest } from "#test/support/full.ts";
 import {
   hello,
   type Path,
@@ -93,7 +94,7 @@ test("stripes that gain nothing are closed", (t) => {
   assert.ok(oldestRequestMs(stage) < second);
 });
 
-test("stripes stay while the loss lasts, and are closed after it", (t) => {
+fullTest("stripes stay while the loss lasts, and are closed after it", (t) => {
   const stage = striped(t);
   stage.run(70);
   assert.deepEqual([stage.stripes, stage.dialled.length], [5, 5]);

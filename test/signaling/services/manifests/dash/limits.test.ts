@@ -5,42 +5,46 @@ import { promisify } from "node:util";
 import fc from "fast-check";
 import { readCues, readSidx } from "#signaling/services/manifests/dash/segment-index.ts";
 import { parseXml } from "#signaling/services/manifests/dash/xml.ts";
+import { fullTest } from "#test/support/full.ts";
 import { root } from "../../../../../scripts/root.mjs";
 import { pathsOf, stage } from "../../../../support/signaling/manifest-stage.ts";
 import { mpd, NUMBERED, period, readerStage } from "../../../../support/signaling/reader-stage.ts";
 
-test("hostile MPDs get a typed refusal and a long one is read, in 128 MB of heap and without further fetches", async () => {
-  const flags = ["--max-old-space-size=128", "--conditions=rivulet-source", "--import", "tsx"];
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    [...flags, "test/support/signaling/hostile-mpds.ts"],
-    { cwd: root, timeout: 100_000 },
-  );
-  assert.deepEqual(JSON.parse(stdout), {
-    codes: {
-      endless: "resource-too-large",
-      huge: "resource-too-large",
-      repeats: "too-many-segments",
-      duration: "too-many-segments",
-      "no end": "too-many-segments",
-      "many periods": "too-many-segments",
-      "zero duration": "playlist-malformed",
-      "zero timescale": "playlist-malformed",
-      entities: "playlist-malformed",
-      "external entity": "playlist-malformed",
-      truncated: "playlist-malformed",
-      nesting: "resource-too-large",
-      elements: "resource-too-large",
-      attributes: "resource-too-large",
-      "long value": "resource-too-large",
-      "base URLs": "resource-too-large",
-      "many indexes": "too-many-segments",
-      xlink: "playlist-unsupported",
-    },
-    paths: ["/a.mpd"],
-    lengths: Array(6).fill(5400),
-  });
-});
+fullTest(
+  "hostile MPDs get a typed refusal and a long one is read, in 128 MB of heap and without further fetches",
+  async () => {
+    const flags = ["--max-old-space-size=128", "--conditions=rivulet-source", "--import", "tsx"];
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      [...flags, "test/support/signaling/hostile-mpds.ts"],
+      { cwd: root, timeout: 100_000 },
+    );
+    assert.deepEqual(JSON.parse(stdout), {
+      codes: {
+        endless: "resource-too-large",
+        huge: "resource-too-large",
+        repeats: "too-many-segments",
+        duration: "too-many-segments",
+        "no end": "too-many-segments",
+        "many periods": "too-many-segments",
+        "zero duration": "playlist-malformed",
+        "zero timescale": "playlist-malformed",
+        entities: "playlist-malformed",
+        "external entity": "playlist-malformed",
+        truncated: "playlist-malformed",
+        nesting: "resource-too-large",
+        elements: "resource-too-large",
+        attributes: "resource-too-large",
+        "long value": "resource-too-large",
+        "base URLs": "resource-too-large",
+        "many indexes": "too-many-segments",
+        xlink: "playlist-unsupported",
+      },
+      paths: ["/a.mpd"],
+      lengths: Array(6).fill(5400),
+    });
+  },
+);
 
 test("other work runs while a large MPD is parsed, and no reference is cut in two", async () => {
   let turns = 0;
