@@ -11,7 +11,7 @@ function survives(seed: number): void {
     for (const { failure } of world.consumers) assert.equal(failure, undefined, `seed ${seed}`);
 }
 
-const SEEDS_PER_TEST = isFull ? 10 : 3;
+const SEEDS_PER_TEST = isFull ? 10 : 2;
 
 for (const first of casesOf([0, 10, 20, 30, 40, 50, 60, 70])) {
   test(`under random faults, every remaining peer gets its bytes or an error (seeds ${first}–${first + SEEDS_PER_TEST - 1})`, () => {

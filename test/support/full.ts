@@ -1,4 +1,4 @@
-import { type TestContext, test } from "node:test";
+import { type TestContext, type TestOptions, test } from "node:test";
 
 /**
  * `npm test -- --full` adds long and repeated scenarios: many seeds, large swarms and files, real timeouts. Every feature
@@ -12,7 +12,12 @@ export function casesOf<Case>(all: readonly Case[], usual = 1): readonly Case[] 
   return isFull ? all : all.slice(0, usual);
 }
 
+type Run = (t: TestContext) => void | Promise<void>;
+
 /** Declares a test that exists only with `--full`. */
-export function fullTest(name: string, run: (t: TestContext) => void | Promise<void>): void {
-  if (isFull) test(name, run);
+export function fullTest(name: string, options: TestOptions, run: Run): void;
+export function fullTest(name: string, run: Run): void;
+export function fullTest(name: string, ...rest: [run: Run] | [options: TestOptions, run: Run]): void {
+  const [options, run] = rest.length === 1 ? [{}, rest[0]] : rest;
+  if (isFull) test(name, options, run);
 }

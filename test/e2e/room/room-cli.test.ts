@@ -26,27 +26,30 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     return { ann, link };
   }
 
-  it("has messages to all and to one of two namesakes, and shows who comes and goes", async (context) => {
-    const { ann, link } = await makeRoom(context);
-    const first = enter(context, "bob", link);
-    await ann.said(/^\* bob#1 is here/m);
-    const second = enter(context, "bob", link);
-    await ann.said(/^\* bob#2 is here/m);
-    for (const line of ["/who", "/msg bob secret", "/msg bob#2 secret", "/whi", "//etc is full"])
-      ann.type(line);
-    await ann.said(/^ {2}ann \(you\)\n {2}bob#1.*\n {2}bob#2/m);
-    await ann.said(/The name is ambiguous: bob#1, bob#2\./);
-    await ann.said(/Unknown command \/whi\. Did you mean \/who\?/);
-    await second.said(/^<ann#\d to you> secret\n<ann#\d> \/etc is full$/m);
-    await first.said(/is full/);
-    const { status, stdout } = await first.stop("SIGINT");
-    assert.deepEqual({ status, stdout }, { status: 130, stdout: "<ann#1> /etc is full\n" });
-    await ann.said(/^\* bob#1 left/m);
-    second.type("/quit\ntoo late");
-    assert.equal((await second.ended).status, 0);
-    await ann.said(/^\* bob#2 left/m);
-    assert.doesNotMatch((await ann.endInput()).stdout, /too late/);
-  });
+  fullTest(
+    "has messages to all and to one of two namesakes, and shows who comes and goes",
+    async (context) => {
+      const { ann, link } = await makeRoom(context);
+      const first = enter(context, "bob", link);
+      await ann.said(/^\* bob#1 is here/m);
+      const second = enter(context, "bob", link);
+      await ann.said(/^\* bob#2 is here/m);
+      for (const line of ["/who", "/msg bob secret", "/msg bob#2 secret", "/whi", "//etc is full"])
+        ann.type(line);
+      await ann.said(/^ {2}ann \(you\)\n {2}bob#1.*\n {2}bob#2/m);
+      await ann.said(/The name is ambiguous: bob#1, bob#2\./);
+      await ann.said(/Unknown command \/whi\. Did you mean \/who\?/);
+      await second.said(/^<ann#\d to you> secret\n<ann#\d> \/etc is full$/m);
+      await first.said(/is full/);
+      const { status, stdout } = await first.stop("SIGINT");
+      assert.deepEqual({ status, stdout }, { status: 130, stdout: "<ann#1> /etc is full\n" });
+      await ann.said(/^\* bob#1 left/m);
+      second.type("/quit\ntoo late");
+      assert.equal((await second.ended).status, 0);
+      await ann.said(/^\* bob#2 left/m);
+      assert.doesNotMatch((await ann.endInput()).stdout, /too late/);
+    },
+  );
 
   fullTest("gets all lines of a pipe in order, and a pipe that nobody hears fails", async (context) => {
     const { ann, link } = await makeRoom(context);

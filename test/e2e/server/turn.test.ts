@@ -4,6 +4,7 @@ import { SignJWT } from "jose";
 import type { Page } from "puppeteer-core";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { fullTest } from "#test/support/full.ts";
 import { Coturn } from "../../support/coturn.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
@@ -129,7 +130,7 @@ describe("pages that reach each other through a TURN server only", () => {
     await Promise.all([a.close(), b.close()]);
   });
 
-  it("do not reach each other with credentials that were made from another secret", async () => {
+  fullTest("do not reach each other with credentials that were made from another secret", async () => {
     const a = await stage.open("/wrong.html", watchConnections);
     assertRight(stage, await fetchAll(a, NAMES));
     const b = await stage.open("/wrong.html", watchConnections);

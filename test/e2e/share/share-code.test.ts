@@ -24,42 +24,45 @@ describe("a short code", { timeout: 180_000 }, () => {
     return (await sender.text(".code")).trim().split(/\s+/).join(" ");
   }
 
-  it("goes from a browser to a terminal, after a wrong guess has ended the first one", async (context) => {
-    const sender = await demo.open("/share.html");
-    await choose(sender, [join(plant(context, { "notes.txt": TEXT }), "notes.txt")]);
-    await press(sender, "Create the link");
-    const to = plant(context);
-    const page = `${demo.site.url}/share.html`;
+  fullTest(
+    "goes from a browser to a terminal, after a wrong guess has ended the first one",
+    async (context) => {
+      const sender = await demo.open("/share.html");
+      await choose(sender, [join(plant(context, { "notes.txt": TEXT }), "notes.txt")]);
+      await press(sender, "Create the link");
+      const to = plant(context);
+      const page = `${demo.site.url}/share.html`;
 
-    const first = await shownCode(sender, "Show a code");
-    const wrong = await runCli(["get", misheard(first), "--page", page, "--json"]);
-    assert.deepEqual([wrong.status, JSON.parse(wrong.stdout).code], [1, "code-wrong"]);
-    await says(sender, "Someone tried this code with the wrong words");
-    assert.equal(await focused(sender), "Show a new code");
+      const first = await shownCode(sender, "Show a code");
+      const wrong = await runCli(["get", misheard(first), "--page", page, "--json"]);
+      assert.deepEqual([wrong.status, JSON.parse(wrong.stdout).code], [1, "code-wrong"]);
+      await says(sender, "Someone tried this code with the wrong words");
+      assert.equal(await focused(sender), "Show a new code");
 
-    const words = (await shownCode(sender, "Show a new code")).toUpperCase().split(" ");
-    const { status, stdout, stderr } = await startCli(context, [
-      "get",
-      ...words,
-      "--page",
-      page,
-      "--out",
-      to,
-      "--json",
-    ]).ended;
-    assert.equal(status, 0, stdout + stderr);
-    assert.equal(readFileSync(join(to, "notes.txt"), "utf8"), TEXT);
-    assert.equal(JSON.parse(stdout.split("\n")[0] ?? "").link, await shownLink(sender));
-    await says(sender, "The code was accepted.");
+      const words = (await shownCode(sender, "Show a new code")).toUpperCase().split(" ");
+      const { status, stdout, stderr } = await startCli(context, [
+        "get",
+        ...words,
+        "--page",
+        page,
+        "--out",
+        to,
+        "--json",
+      ]).ended;
+      assert.equal(status, 0, stdout + stderr);
+      assert.equal(readFileSync(join(to, "notes.txt"), "utf8"), TEXT);
+      assert.equal(JSON.parse(stdout.split("\n")[0] ?? "").link, await shownLink(sender));
+      await says(sender, "The code was accepted.");
 
-    const last = await shownCode(sender, "Show a new code");
-    await press(sender, "Stop");
-    await says(sender, "Send again");
-    await assert.rejects(redeem({ url: demo.site.signalUrl }, last), {
-      code: /^code-(unknown|interrupted)$/,
-    });
-    await leave(sender);
-  });
+      const last = await shownCode(sender, "Show a new code");
+      await press(sender, "Stop");
+      await says(sender, "Send again");
+      await assert.rejects(redeem({ url: demo.site.signalUrl }, last), {
+        code: /^code-(unknown|interrupted)$/,
+      });
+      await leave(sender);
+    },
+  );
 
   fullTest(
     "goes from a terminal to a browser, which stays on its site and asks for the password",

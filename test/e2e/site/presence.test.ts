@@ -197,7 +197,7 @@ test("a segment that cannot be held for a late engine counts as too early", asyn
   assert.deepEqual([originBytes, originReasons?.["too-early"]], [SIZE, SIZE]);
 });
 
-test("a visit of the control group never announces, and wakes when the policy lets it", async (t) => {
+fullTest("a visit of the control group never announces, and wakes when the policy lets it", async (t) => {
   const policyFile = join(mkdtempSync(join(tmpdir(), "rivulet-policy-")), "policy.json");
   writeFileSync(policyFile, JSON.stringify({ "*": { controlPercent: 100 } }));
   const { visit } = await openSite(t, { policyFile });

@@ -64,11 +64,14 @@ test("the audience is that of the README: its pairs, uplinks, phones and renditi
   }
 });
 
-test("20 viewers of a live stream on the internet take most of it from each other, and never stall", () => {
-  const { offload, stalls, totals } = run({ viewers: 20 });
-  assert.ok(offload > 0.55, `${offload}`);
-  assert.deepEqual([stalls, totals.wrongBytes], [0, 0]);
-});
+fullTest(
+  "20 viewers of a live stream on the internet take most of it from each other, and never stall",
+  () => {
+    const { offload, stalls, totals } = run({ viewers: 20 });
+    assert.ok(offload > 0.55, `${offload}`);
+    assert.deepEqual([stalls, totals.wrongBytes], [0, 0]);
+  },
+);
 
 fullTest("without peers the origin sends everything, and most of an office stalls", () => {
   assertNear(run({ viewers: 20, hasPeers: false }).offloadFromStart, 0, 0.02);

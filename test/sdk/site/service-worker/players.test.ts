@@ -5,7 +5,7 @@ import { VIDEO } from "../../../support/site/worker-stage.ts";
 
 /*
  * Node has no IndexedDB, as browsers where storage is forbidden. What outlives a worker is tested in
- * test/e2e/site/service-worker-media.test.ts.
+ * test/e2e/site/service-worker-media.full.test.ts.
  */
 
 const MP4 = { mediaType: "video/mp4", isOptedIn: false };

@@ -3,7 +3,6 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
-import { fullTest } from "../../support/full.ts";
 import { openShareStage, type ShareStage } from "../../support/pages/share-stage.ts";
 import { progressOf, receiveOn, sendFrom, whole } from "./support/share-visit.ts";
 
@@ -39,7 +38,7 @@ describe("files between a terminal and a browser", { timeout: 120_000 }, () => {
     assert.equal((await sender.stop("SIGTERM")).status, 0);
   });
 
-  fullTest("go from the browser to the terminal", async (context) => {
+  it("go from the browser to the terminal", async (context) => {
     const sender = await stage.open();
     const sizeBytes = 3_000_000;
     const link = await sendFrom(sender, stage, { files: [{ path: "a/video.bin", sizeBytes, seed: 9 }] });

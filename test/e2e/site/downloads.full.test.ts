@@ -4,7 +4,6 @@ import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { deferred } from "#sdk/platform/timers.ts";
 import { launchFirefox } from "../../support/firefox.ts";
-import { fullTest } from "../../support/full.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
@@ -52,23 +51,20 @@ test("a download seeds the next visitor's, which has the link's file name", asyn
   assert.ok(stage.copies() < 0.5, `the origin sent ${stage.copies()} copies`);
 });
 
-fullTest(
-  "a download is on disk while it runs, and finishes after the site is closed and the connection is cut",
-  async (t) => {
-    const stage = await openSite(t);
-    const cut = stallOrigin(stage);
-    const { page, folder } = await openDownloader(t, stage);
-    await clickLink(page, MARKED);
-    await folder.started(SIZE_BYTES / 4);
-    assert.equal(await page.$eval("a", (link) => link.dataset.rivuletState), "loading");
-    await page.close();
-    cut();
-    assert.equal(await folder.saved(NAME), stage.hash);
-    assert.ok(stage.copies() < 1.1, `the origin sent ${stage.copies()} copies`);
-  },
-);
+test("a download is on disk while it runs, and finishes after the site is closed and the connection is cut", async (t) => {
+  const stage = await openSite(t);
+  const cut = stallOrigin(stage);
+  const { page, folder } = await openDownloader(t, stage);
+  await clickLink(page, MARKED);
+  await folder.started(SIZE_BYTES / 4);
+  assert.equal(await page.$eval("a", (link) => link.dataset.rivuletState), "loading");
+  await page.close();
+  cut();
+  assert.equal(await folder.saved(NAME), stage.hash);
+  assert.ok(stage.copies() < 1.1, `the origin sent ${stage.copies()} copies`);
+});
 
-fullTest("a link to an archive needs no attribute to come from peers", async (t) => {
+test("a link to an archive needs no attribute to come from peers", async (t) => {
   const stage = await openSite(t);
   await openSeeder(t, stage);
   const { page, folder } = await openDownloader(t, stage);
@@ -78,7 +74,7 @@ fullTest("a link to an archive needs no attribute to come from peers", async (t)
   assert.ok(stage.copies() < 0.5, `the origin sent ${stage.copies()} copies`);
 });
 
-fullTest("the next page's peers continue a download", async (t) => {
+test("the next page's peers continue a download", async (t) => {
   const stage = await openSite(t);
   const { page, folder } = await openDownloader(t, stage);
   stage.origin.faults.set(PATH, { stallAfterBytes: SIZE_BYTES / 3, times: 1 });
@@ -95,7 +91,7 @@ fullTest("the next page's peers continue a download", async (t) => {
   assert.ok(stage.copies() < 0.3, `the origin sent ${stage.copies()} copies`);
 });
 
-fullTest("a page that is left before the origin responds leaves its download to the browser", async (t) => {
+test("a page that is left before the origin responds leaves its download to the browser", async (t) => {
   const stage = await openSite(t);
   const responded = deferred();
   stage.origin.faults.set(PATH, { until: responded.promise });
@@ -107,7 +103,7 @@ fullTest("a page that is left before the origin responds leaves its download to 
   assert.deepEqual(await folder.names(), [NAME]);
 });
 
-fullTest("cancelling a download ends its request", async (t) => {
+test("cancelling a download ends its request", async (t) => {
   const stage = await openSite(t);
   const { page, folder, context } = await openDownloader(t, stage);
   stage.origin.pace.bytesPerSecond = 20_000;
@@ -140,7 +136,7 @@ const OBSTACLES: Readonly<Record<string, (stage: Stage) => void>> = {
   "a file that has changed": ({ origin }) => origin.files.set(PATH, text("another version")),
 };
 for (const [obstacle, prepare] of Object.entries(OBSTACLES))
-  fullTest(`with ${obstacle} the browser downloads the file, once`, async (t) => {
+  test(`with ${obstacle} the browser downloads the file, once`, async (t) => {
     const stage = await openSite(t);
     prepare(stage);
     const { page, folder } = await openDownloader(t, stage);
@@ -151,33 +147,30 @@ for (const [obstacle, prepare] of Object.entries(OBSTACLES))
     assert.deepEqual(await folder.names(), ["named.zip"]);
   });
 
-fullTest(
-  "the site's own Service Worker does not get a download, and updates when that has ended",
-  async (t) => {
-    const stage = await openSite(t);
-    const script = `importScripts("/rivulet-sw.js");
+test("the site's own Service Worker does not get a download, and updates when that has ended", async (t) => {
+  const stage = await openSite(t);
+  const script = `importScripts("/rivulet-sw.js");
     oninstall = () => skipWaiting();
     onfetch = (event) => event.request.mode === "navigate" && event.respondWith(fetch("/worker.html"));`;
-    servePage(stage, "/sw.js", script);
-    servePage(stage, "/worker.html", workerTag(stage).replace("/rivulet-sw.js", "/sw.js"));
-    const cut = stallOrigin(stage);
-    const { page, folder } = await openDownloader(t, stage);
-    await clickLink(page, MARKED);
-    await folder.started(SIZE_BYTES / 4);
-    servePage(stage, "/sw.js", `${script} // The next version`);
-    await page.evaluate(async () => {
-      const { installing } = (await (
-        await navigator.serviceWorker.ready
-      ).update()) as unknown as ServiceWorkerRegistration;
-      Object.assign(window, { next: installing });
-    });
-    await waitFor(() => page.evaluate(async () => (await navigator.locks.query()).pending?.length));
-    assert.equal(await page.evaluate("next.state"), "installing");
-    cut();
-    assert.equal(await folder.saved(NAME), stage.hash);
-    await waitFor(() => page.evaluate("next.state !== 'installing' && next.state !== 'redundant'"));
-  },
-);
+  servePage(stage, "/sw.js", script);
+  servePage(stage, "/worker.html", workerTag(stage).replace("/rivulet-sw.js", "/sw.js"));
+  const cut = stallOrigin(stage);
+  const { page, folder } = await openDownloader(t, stage);
+  await clickLink(page, MARKED);
+  await folder.started(SIZE_BYTES / 4);
+  servePage(stage, "/sw.js", `${script} // The next version`);
+  await page.evaluate(async () => {
+    const { installing } = (await (
+      await navigator.serviceWorker.ready
+    ).update()) as unknown as ServiceWorkerRegistration;
+    Object.assign(window, { next: installing });
+  });
+  await waitFor(() => page.evaluate(async () => (await navigator.locks.query()).pending?.length));
+  assert.equal(await page.evaluate("next.state"), "installing");
+  cut();
+  assert.equal(await folder.saved(NAME), stage.hash);
+  await waitFor(() => page.evaluate("next.state !== 'installing' && next.state !== 'redundant'"));
+});
 
 /** A visitor with Firefox, whose page the Service Worker controls. */
 async function openFirefox(t: TestContext, stage: Stage): Promise<{ page: Page; folder: DownloadFolder }> {
@@ -190,29 +183,26 @@ async function openFirefox(t: TestContext, stage: Stage): Promise<{ page: Page; 
   return { page, folder };
 }
 
-fullTest(
-  "Firefox downloads from peers, and finishes a download whose page is left immediately",
-  async (t) => {
-    const stage = await openSite(t);
-    await openSeeder(t, stage);
-    const { page, folder } = await openFirefox(t, stage);
-    await connected(page);
-    // On a busy machine the origin may seem too slow, and the browser then downloads the file itself.
-    let attempts = 0;
-    await waitFor(async () => {
-      const name = `Größe ${attempts++}.zip`;
-      stage.origin.log.reset();
-      await clickLink(page, `data-rivulet href="${PATH}" download="${name}"`);
-      assert.equal(await folder.saved(name), stage.hash);
-      return (await finalState(page)) === "done";
-    });
-    assert.ok(stage.copies() < 0.5, `the origin sent ${stage.copies()} copies`);
-    await clickLink(page, `${MARKED} onclick="setTimeout(() => location = '/blank.html')"`);
-    assert.equal(await folder.saved(NAME), stage.hash);
-  },
-);
+test("Firefox downloads from peers, and finishes a download whose page is left immediately", async (t) => {
+  const stage = await openSite(t);
+  await openSeeder(t, stage);
+  const { page, folder } = await openFirefox(t, stage);
+  await connected(page);
+  // On a busy machine the origin may seem too slow, and the browser then downloads the file itself.
+  let attempts = 0;
+  await waitFor(async () => {
+    const name = `Größe ${attempts++}.zip`;
+    stage.origin.log.reset();
+    await clickLink(page, `data-rivulet href="${PATH}" download="${name}"`);
+    assert.equal(await folder.saved(name), stage.hash);
+    return (await finalState(page)) === "done";
+  });
+  assert.ok(stage.copies() < 0.5, `the origin sent ${stage.copies()} copies`);
+  await clickLink(page, `${MARKED} onclick="setTimeout(() => location = '/blank.html')"`);
+  assert.equal(await folder.saved(NAME), stage.hash);
+});
 
-fullTest("Firefox itself downloads what would outlast the Service Worker", async (t) => {
+test("Firefox itself downloads what would outlast the Service Worker", async (t) => {
   const stage = await openSite(t);
   await openSeeder(t, stage);
   const { page, folder } = await openFirefox(t, stage);

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, afterEach, before, beforeEach, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
-import { fullTest } from "../../support/full.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
@@ -54,35 +53,32 @@ describe("seeking in a video under the Service Worker", () => {
     assert.equal(await seek(page), "seeked");
   });
 
-  fullTest("succeeds on such a page after the worker was ended and restarts", async () => {
+  it("succeeds on such a page after the worker was ended and restarts", async () => {
     const page = await openPlayer();
     await endWorkers(page);
     assert.equal(await seek(page), "seeked");
   });
 
-  fullTest("succeeds when the video began before the worker knew what is listed", async () => {
+  it("succeeds when the video began before the worker knew what is listed", async () => {
     await installWorker();
     const page = await openPlayer();
     assert.equal(await seek(page), "seeked");
   });
 
-  fullTest(
-    "succeeds in a video that is not listed, where nothing is stored and the worker was ended",
-    async () => {
-      const page = await openPlayer("/unlisted.html");
-      await endWorkers(page);
-      assert.equal(await seek(page), "seeked");
-    },
-  );
+  it("succeeds in a video that is not listed, where nothing is stored and the worker was ended", async () => {
+    const page = await openPlayer("/unlisted.html");
+    await endWorkers(page);
+    assert.equal(await seek(page), "seeked");
+  });
 
-  fullTest("succeeds when the worker began the video, was ended, and restarts", async () => {
+  it("succeeds when the worker began the video, was ended, and restarts", async () => {
     await openPlayer();
     const page = await openPlayer();
     await endWorkers(page);
     assert.equal(await seek(page), "seeked");
   });
 
-  fullTest("succeeds when the video that the worker began is listed no more", async (t) => {
+  it("succeeds when the video that the worker began is listed no more", async (t) => {
     const leader = await openPlayer();
     const page = await openPlayer();
     const manifest = stage.origin.files.get("/rivulet.json") ?? assert.fail();

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fullTest } from "../../support/full.ts";
 import { versionsOf } from "../../support/older/versions.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
@@ -87,24 +86,21 @@ for (const { title, folder } of versionsOf("hls.js"))
       }
     });
 
-    fullTest(
-      "plays on without a stall or an error while its manifest comes after its playlist",
-      async (t) => {
-        const started = await startChannel("/late", 600);
-        const { channel } = started;
-        const viewer = await tuneIn(started);
-        await channel.until(channel.published.length + COUNTED);
-        const { stalls, errors, handed, position } = await report(viewer);
-        t.diagnostic(`${handed.length} segments to ${position} s`);
-        assert.deepEqual(errors, []);
-        assert.equal(stalls, 0);
-        // It waited for the manifest: segments that no manifest lists do not go through Rivulet.
-        const { resources } = await stats(viewer);
-        for (const one of handed) {
-          assertRightBytes(stage, one);
-          const through = resources.find(({ path }) => one.url.endsWith(`/${path}`));
-          assert.equal(through?.originBytes, one.bytes, `bytes of ${one.url} through Rivulet`);
-        }
-      },
-    );
+    it("plays on without a stall or an error while its manifest comes after its playlist", async (t) => {
+      const started = await startChannel("/late", 600);
+      const { channel } = started;
+      const viewer = await tuneIn(started);
+      await channel.until(channel.published.length + COUNTED);
+      const { stalls, errors, handed, position } = await report(viewer);
+      t.diagnostic(`${handed.length} segments to ${position} s`);
+      assert.deepEqual(errors, []);
+      assert.equal(stalls, 0);
+      // It waited for the manifest: segments that no manifest lists do not go through Rivulet.
+      const { resources } = await stats(viewer);
+      for (const one of handed) {
+        assertRightBytes(stage, one);
+        const through = resources.find(({ path }) => one.url.endsWith(`/${path}`));
+        assert.equal(through?.originBytes, one.bytes, `bytes of ${one.url} through Rivulet`);
+      }
+    });
   });

@@ -6,7 +6,6 @@ import { type TestContext, test } from "node:test";
 import { KIB, MIB, toBase64Url } from "#sdk/base/bytes.ts";
 import { parseManifest } from "#sdk/content/manifest.ts";
 import { plant, runProgram } from "../../support/cli/run-cli.ts";
-import { isFull } from "../../support/full.ts";
 
 const preload = new URL("../../support/cli/print-peak-memory.mjs", import.meta.url).href;
 
@@ -27,7 +26,7 @@ async function peakBytes(context: TestContext, sizeBytes: number): Promise<numbe
   return Number(/peak memory (\d+) KiB/.exec(stderr)?.[1]) * KIB;
 }
 
-const LARGE_MIB = isFull ? 3072 : 320;
+const LARGE_MIB = 3072;
 
 test(`hashing ${LARGE_MIB} MiB takes no more memory than hashing 100 MiB`, {
   skip: process.platform === "linux" ? false : "reads the peak from /proc",

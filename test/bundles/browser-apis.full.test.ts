@@ -3,7 +3,6 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { before, test } from "node:test";
 import { transform } from "esbuild";
-import { fullTest } from "#test/support/full.ts";
 import { browserOptions } from "../../scripts/build/browser.mjs";
 import { root } from "../../scripts/root.mjs";
 import { builtForBrowsers, findTooNew, sourcesOf } from "./browser-apis.ts";
@@ -119,7 +118,7 @@ test("the check finds globals, static and instance members, and passes over old 
   ]);
 });
 
-fullTest("the built scripts have no syntax that one of the oldest browsers lacks", async () => {
+test("the built scripts have no syntax that one of the oldest browsers lacks", async () => {
   const { target = [] } = browserOptions();
   for (const file of builtForBrowsers()) {
     const code = readFileSync(file, "utf8");

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { casesOf } from "../../support/full.ts";
 import {
   type OwnCode,
   openOwnSettingsStage,
@@ -128,7 +127,7 @@ describe("a page's settings of its player hold for segments too", () => {
     return watched;
   };
 
-  for (const personal of casesOf(PERSONAL))
+  for (const personal of PERSONAL)
     it(`${personal[0]}: the player requests all of it from the origin itself, and the console says so`, async () => {
       const { asked, stats, console } = await watch(personal);
       assert.deepEqual(new Set(asked.map(({ headers }) => headers.authorization)), new Set([PASS]));
@@ -140,7 +139,7 @@ describe("a page's settings of its player hold for segments too", () => {
       assert.equal(console.filter((line) => line.startsWith("[rivulet] This page's player")).length, 1);
     });
 
-  for (const [what, player, own, has] of casesOf(HARMLESS))
+  for (const [what, player, own, has] of HARMLESS)
     it(`${what}: most of the video comes from another viewer, and the origin is told`, async (t) => {
       const { asked, stats } = await watch([what, player, own]);
       t.diagnostic(`${stats.peerBytes} bytes from the peer, ${stats.originBytes} from the origin`);

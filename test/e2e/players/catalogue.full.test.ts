@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { fullTest } from "../../support/full.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
@@ -76,7 +75,7 @@ test("one tag serves a catalogue, and the service hashes only the title that two
   assert.deepEqual(complaints(first, second), []);
 });
 
-fullTest("50 changes of source leave a viewer's memory flat", async (t) => {
+test("50 changes of source leave a viewer's memory flat", async (t) => {
   const { open, play } = await openCatalogue(t);
   const inPage = 'data-engine-worker="off"';
   const viewers = [await open(inPage), await open(inPage)] as const;
