@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
-import { casesOf, fullTest, isFull } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { DOWNLOAD, link, PAGE, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
@@ -57,7 +57,7 @@ fullTest("a swarm with three corrupt peers completes, and no honest peer is bann
   const poisoners = [1, 2, 3].map(
     () => visitor(world, FILE, { ...FAST, corruptShare: 0.2 }).host.peer as string,
   );
-  for (let i = 0; i < (isFull ? 12 : 4); i++) visitor(world, FILE, { ...FAST, deadline: DOWNLOAD });
+  for (let i = 0; i < 12; i++) visitor(world, FILE, { ...FAST, deadline: DOWNLOAD });
   world.settle(120 * second);
   assert.equal(world.wanting.length, 0);
   const banned = world.hosts.flatMap(bannedBy);

@@ -58,7 +58,7 @@ test("the same seed gives the same trace, and another seed a different one", () 
 });
 
 fullTest("under churn, every remaining visitor finishes", () => {
-  const world = crowded(5, isFull ? 24 : 10);
+  const world = crowded(5, 24);
   for (let at = 6; at < 30; at += 2) {
     world.queue.at(at * second, () => {
       const here = world.hosts.filter(({ hasLeft }) => !hasLeft);

@@ -101,7 +101,7 @@ fullTest("a swarm whose tracker vanishes heals from its passive views", () => {
 fullTest("a full peer admits a newcomer, and the evicted peer does not stay isolated", () => {
   const world = new World({ seed: 4 });
   const engine = { maxConnections: 6, targetConnections: 4 };
-  const tight = isFull ? 10 : 3;
+  const tight = 10;
   crowd(world, VIDEO, { count: 2 * tight, withinMs: 2 * second, deadline: LATE_DEADLINE });
   for (let i = 0; i < tight; i++) visitor(world, VIDEO, { engine, deadline: LATE_DEADLINE });
   world.run(15 * second);

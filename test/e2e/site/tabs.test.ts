@@ -69,10 +69,10 @@ describe("the tabs of one browser", () => {
     await second.close();
   });
 
-  for (const [how, path] of casesOf([
+  for (const [how, path] of [
     ["with a worker", "/worker.html"],
     ["without one", "/alone.html"],
-  ] as const)) {
+  ] as const) {
     fullTest(
       `finish what the leader was getting when it is closed, and fetch nothing verified twice, ${how}`,
       async () => {

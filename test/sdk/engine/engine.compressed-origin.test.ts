@@ -10,7 +10,7 @@ import {
   PIECES,
   PLAIN_MS,
 } from "../../support/engine/compressed-download.ts";
-import { fullTest, isFull } from "../../support/full.ts";
+import { fullTest } from "../../support/full.ts";
 
 const four = (holder: Holder) => Array<Holder>(4).fill(holder);
 /** `maxSlowdown`, the shared budget, and a few steps of the simulation. */
@@ -53,7 +53,7 @@ function randomDownload(seed: number): Download {
 fullTest(
   "whatever peers have and do, the origin sends at most the compressed file, and by default in time",
   () => {
-    for (const seed of [350, 1356, ...Array.from({ length: isFull ? 1500 : 15 }, (_, at) => at + 1)]) {
+    for (const seed of [350, 1356, ...Array.from({ length: 1500 }, (_, at) => at + 1)]) {
       const download = randomDownload(seed);
       const result = downloadCompressed(download);
       const message = `seed ${seed}: ${JSON.stringify(result)}`;

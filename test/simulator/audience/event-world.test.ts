@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { casesOf, fullTest } from "../../support/full.ts";
+import { fullTest } from "../../support/full.ts";
 import { type EventSettings, eventWorld } from "./event-world.ts";
 import { measure } from "./measure.ts";
 import { Show } from "./show.ts";
@@ -11,7 +11,7 @@ function run(viewers: number, settings: EventSettings, hasPeers = true) {
   return { ...measure(show, world.span), players: show.players.map(({ player }) => player) };
 }
 
-for (const hashes of casesOf(["service", "manifest"] as const))
+for (const hashes of ["service", "manifest"] as const)
   fullTest(
     `an origin for two copies serves six viewers the best rendition, with hashes from a ${hashes}`,
     () => {

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
 import { FileSink } from "#sdk/share/terminal/file-sink.ts";
 import { moveNew } from "#sdk/share/terminal/new-files.ts";
-import { fullTest, isFull } from "#test/support/full.ts";
+import { fullTest } from "#test/support/full.ts";
 import { bytesFor, type Given, piecesOf, streamOf } from "../../../contracts/share-bytes.ts";
 import { write, writeBytes } from "../../../contracts/share-sink.ts";
 import { filesIn, plant } from "../../../support/cli/run-cli.ts";
@@ -286,7 +286,7 @@ test("a part that was removed is not created again without its earlier pieces", 
 });
 
 fullTest("pieces can be read while files are finished, and no part is created again", async (context) => {
-  for (let round = 0; round < (isFull ? 5 : 2); round++) {
+  for (let round = 0; round < 5; round++) {
     const folder = plant(context);
     const sink = await visit(folder, MANY);
     const { pieces } = MANY;

@@ -6,7 +6,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { byteWriter } from "#sdk/cli/standard-streams.ts";
 import { deferred } from "#sdk/platform/timers.ts";
 import { StreamSink } from "#sdk/share/terminal/stream-sink.ts";
-import { fullTest, isFull } from "#test/support/full.ts";
+import { fullTest } from "#test/support/full.ts";
 import { MemorySource } from "#test/support/share/memory-disk.ts";
 import { inLab, someBytes } from "#test/support/share/share-lab.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -44,7 +44,7 @@ fullTest("a reader that stalls stops the download 16 MiB ahead", () =>
     const downloaded = () => stalled.progress.peers.reduce((sum, peer) => sum + peer.downloadedBytes, 0);
     await waitFor(downloaded, { until: (count) => count >= 16 * MIB });
     // It also gives the stalled one time to download too much.
-    if (isFull) await (await lab.receive(sender.token)).done;
+    await (await lab.receive(sender.token)).done;
     assert.equal(downloaded(), 16 * MIB);
     reader.resolve();
     await stalled.done;

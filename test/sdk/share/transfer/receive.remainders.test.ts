@@ -18,7 +18,7 @@ import { FileSink } from "#sdk/share/terminal/file-sink.ts";
 import { openFileSource } from "#sdk/share/terminal/file-source.ts";
 import type { RunningShare } from "#sdk/share/transfer/share.ts";
 import { filesIn, plant } from "#test/support/cli/run-cli.ts";
-import { isFull } from "#test/support/full.ts";
+import { fullTest } from "#test/support/full.ts";
 import { MemorySource } from "#test/support/share/memory-disk.ts";
 import { inLab, problemsOf, type ShareLab, someBytes } from "#test/support/share/share-lab.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -120,17 +120,17 @@ describe("a lost file costs only itself", { concurrency: true, timeout: 120_000 
       assert.deepEqual(completeFiles(receiver), ["d/a", "d/b", "d/z"]);
     }));
 
-  if (isFull)
-    it("and another receiver passes the others on when the sender has left", () =>
-      inLab(async (lab) => {
-        const { sender } = await sendWithoutLog(lab);
-        const first = await lab.receive(sender.token);
-        await assert.rejects(first.done, ONLY_THE_LOG);
-        await sender.stop();
-        const second = await lab.receive(sender.token);
-        await assert.rejects(second.done, ONLY_THE_LOG);
-        assert.deepEqual(second.sink.file(4), FILES["d/z"]);
-      }));
+  fullTest("and another receiver passes the others on when the sender has left", () =>
+    inLab(async (lab) => {
+      const { sender } = await sendWithoutLog(lab);
+      const first = await lab.receive(sender.token);
+      await assert.rejects(first.done, ONLY_THE_LOG);
+      await sender.stop();
+      const second = await lab.receive(sender.token);
+      await assert.rejects(second.done, ONLY_THE_LOG);
+      assert.deepEqual(second.sink.file(4), FILES["d/z"]);
+    }),
+  );
 
   it("and a remainder that was altered on its way is not written", () =>
     inLab(async (lab) => {

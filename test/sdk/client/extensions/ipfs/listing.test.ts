@@ -19,7 +19,7 @@ import { formatManifest, type Manifest, parseManifest } from "#sdk/content/manif
 import { matchesPiece } from "#sdk/content/piece-hash.ts";
 import { sha256 } from "#sdk/platform/node/peer-platform.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
-import { casesOf, fullTest } from "#test/support/full.ts";
+import { fullTest } from "#test/support/full.ts";
 import { CHUNK_BYTES, type Imported, importToIpfs, V0 } from "#test/support/ipfs.ts";
 import { Dag, FILE, FOLDER, type Link, SHARD } from "#test/support/ipfs-dag.ts";
 
@@ -249,7 +249,7 @@ fullTest("a few blocks that describe endless files reach each limit", async () =
     [dag.folder({ ["n".repeat(2000)]: nested(2, 200) }), /bytes of nodes/],
     [shard, /20000 nodes/],
   ] as const;
-  for (const [root, message] of casesOf(cases, 4))
+  for (const [root, message] of cases)
     await assert.rejects(list(dag.at(root)), { code: "manifest-too-large", message });
 });
 
