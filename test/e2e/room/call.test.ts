@@ -178,6 +178,40 @@ describe("a call", () => {
   );
 
   for (const polite of casesOf(["Chromium", "Firefox"])) {
+    fullTest(`keeps its offerer, and so its ICE roles, when polite ${polite} restarts ICE`, async (t) => {
+      const pair = await mixedPair(t, polite);
+      const member = pair[polite === "Chromium" ? 0 : 1];
+      const local = () =>
+        member.run(() => {
+          const { type, sdp = "" } = here.connections[0]?.currentLocalDescription ?? {};
+          return { type, ufrag: /a=ice-ufrag:.*/.exec(sdp)?.[0] };
+        });
+      const first = await local();
+      await restartsAlone(member, pair);
+      const restarted = await waitFor(local, { until: ({ ufrag }) => ufrag !== first.ufrag });
+      assert.deepEqual([first.type, restarted.type], ["answer", "answer"]);
+      for (const each of pair) assert.equal(await each.run(() => here.descriptions), 2);
+    });
+
+    fullTest(`plays again after ICE has failed in Firefox, with polite ${polite}`, async (t) => {
+      const pair = await mixedPair(t, polite);
+      // With a wrong password, all connectivity checks of one ICE restart fail.
+      await pair[1].run(`{
+        const [rtc] = here.connections;
+        rtc.setRemoteDescription = ({ type, sdp }) => {
+          delete rtc.setRemoteDescription;
+          return rtc.setRemoteDescription({ type, sdp: sdp.replaceAll("a=ice-pwd:", "a=ice-pwd:wrong") });
+        };
+        dispatchEvent(new Event("online"));
+      }`);
+      await waitFor(() => connectionStates(pair[1]), {
+        until: (states) => `${states}` === "closed,stable",
+        seconds: 60,
+      });
+      await flowBothWays(...pair);
+      for (const each of pair) assert.deepEqual(await each.run(() => here.problems), []);
+    });
+
     fullTest(`keeps its connection through 50 crossing offers, with ${polite} giving way`, async (t) => {
       const pair = await mixedPair(t, polite);
       const both = (step: (each: Caller) => Promise<unknown>) => Promise.all(pair.map(step));

@@ -104,7 +104,7 @@ export async function talk(one: Caller, other: Caller): Promise<void> {
   await flowBothWays(one, other);
 }
 
-/** Tells one of the two that its network is back, and waits for the answer to its offer and for new pictures. */
+/** Tells one of the two that its network is back, and waits for the reply to its offer and for new pictures. */
 export async function restartsAlone(one: Caller, pair: readonly [Caller, Caller]): Promise<void> {
   const before = await one.run(() => {
     dispatchEvent(new Event("online"));

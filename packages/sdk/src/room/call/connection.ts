@@ -34,8 +34,8 @@ export interface Source {
 }
 
 /**
- * One `RTCPeerConnection` with perfect negotiation. Both sides offer, but only the impolite one adds slots, which both
- * then send in: so slots have the same numbers on both sides.
+ * One `RTCPeerConnection` with perfect negotiation. Both sides offer, but the impolite one replies with its own offer
+ * (in 0.2.0, with an answer). Only it adds slots, which both then send in: so slots have the same numbers on both sides.
  */
 export class Connection {
   readonly id: number;
@@ -54,6 +54,7 @@ export class Connection {
   #unappliedOffer: RTCSessionDescriptionInit | undefined;
   /** This side's descriptions ask for stereo. That lasts: Chromium copies it into its later ones. */
   #isStereo = false;
+  #hasConnected = false;
   #candidates = 0;
   #checkedAt = 0;
   /** While it is not connected, or is negotiating. `since` is unset from an SDP exchange until the next `check`. */
@@ -73,6 +74,11 @@ export class Connection {
 
   get isConnected(): boolean {
     return this.#rtc.connectionState === "connected";
+  }
+
+  /** As of the last `check`. */
+  get hasConnected(): boolean {
+    return this.#hasConnected;
   }
 
   receivedTrack(slot: number, kind: MediaKind): MediaStreamTrack | undefined {
@@ -110,6 +116,7 @@ export class Connection {
     const pausedMs = Math.max(0, now - this.#checkedAt - MAX_CHECK_GAP_MS);
     const awaitsAnswer = signalingState !== "stable" || this.#unappliedOffer;
     this.#checkedAt = now;
+    this.#hasConnected ||= this.isConnected;
     if (this.isConnected && (!awaitsAnswer || this.#owner.isSignaling())) {
       this.#trouble = undefined;
       return;
@@ -118,8 +125,7 @@ export class Connection {
     this.#trouble.since = this.#trouble.since === undefined ? now : this.#trouble.since + pausedMs;
     const troubleMs = now - this.#trouble.since;
     const isDisconnected = connectionState === "disconnected" || connectionState === "failed";
-    // Browsers may close the connections of a page that sleeps or is offline.
-    if (troubleMs >= GIVE_UP_AFTER_MS || signalingState === "closed") this.#owner.failed();
+    if (troubleMs >= GIVE_UP_AFTER_MS || this.#isUnrecoverable()) this.#owner.failed();
     else if (troubleMs >= RESTART_AFTER_MS && isDisconnected && !this.#trouble.hasRestarted) {
       this.#trouble.hasRestarted = true;
       this.restart();
@@ -135,6 +141,15 @@ export class Connection {
     this.#rtc.close();
     // What a closed connection had begun never settles.
     for (const step of this.#steps.splice(0)) step.done();
+  }
+
+  #isUnrecoverable(): boolean {
+    const rtc = this.#rtc;
+    // Browsers may close the connections of a page that sleeps or is offline.
+    if (rtc.signalingState === "closed") return true;
+    // After "failed", an ICE restart makes Firefox report "connected" again, but the media stays frozen.
+    const isFirefox = /^o=mozilla/m.test(rtc.localDescription?.sdp ?? "");
+    return isFirefox && this.#hasConnected && rtc.connectionState === "failed";
   }
 
   /** Steps run one at a time, so none sees the connection halfway through another. */
@@ -165,6 +180,15 @@ export class Connection {
     this.#owner.signal({ type: "offer", connection: this.id, sdp });
   }
 
+  /**
+   * Chromium takes the controlling ICE role when it offers, and Firefox keeps its first role. In that role conflict an ICE
+   * restart can fail, so the offerer never changes.
+   */
+  async #counterOffer(sdp: string): Promise<void> {
+    if (iceUfrag(sdp) === iceUfrag(this.#rtc.remoteDescription?.sdp)) await this.#offer();
+    else this.restart();
+  }
+
   async #describe(type: "open" | "offer" | "answer"): Promise<void> {
     await this.#setLocal(await this.#create(type === "answer" ? type : "offer"));
     this.#owner.signal({ type, connection: this.id, sdp: this.#rtc.localDescription?.sdp ?? "" });
@@ -190,6 +214,7 @@ export class Connection {
     }
     const type = signal.type === "answer" ? "answer" : "offer";
     if (type === "offer" && rtc.signalingState !== "stable") return;
+    if (type === "offer" && !this.#owner.isPolite) return this.#counterOffer(signal.sdp);
     if (type === "answer" && this.#unappliedOffer) await this.#setLocal(this.#unappliedOffer);
     this.#unappliedOffer = undefined;
     this.#candidates = 0;
@@ -237,4 +262,8 @@ export class Connection {
     this.#slotStreams[slot] ??= new MediaStream();
     return this.#slotStreams[slot];
   }
+}
+
+function iceUfrag(sdp = ""): string | undefined {
+  return /^a=ice-ufrag:.*/m.exec(sdp)?.[0];
 }

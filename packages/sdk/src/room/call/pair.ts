@@ -29,8 +29,6 @@ export class Pair {
   #heard: Streams | undefined;
   #told = "";
   #allVideos = 0;
-  /** Of the present connection. */
-  #hasConnected = false;
   #hasReported = false;
   #isClosed = false;
 
@@ -83,7 +81,6 @@ export class Pair {
     }
     if (this.#connection?.isConnected) {
       backoff.forgetFailures();
-      this.#hasConnected = true;
       this.#hasReported = false;
     }
     for (const stream of this.incoming.values()) this.#attach(stream);
@@ -189,12 +186,11 @@ export class Pair {
   #disconnect(): void {
     this.#connection?.close();
     this.#connection = undefined;
-    this.#hasConnected = false;
   }
 
   #fail(cause?: unknown): void {
     // A change of network can end a good connection. That is a problem only if the next one fails too.
-    const wasDisconnected = this.#hasConnected && !cause;
+    const wasDisconnected = this.#connection?.hasConnected && !cause;
     this.#disconnect();
     this.#owner.backoff.failed(performance.now());
     if (wasDisconnected || this.#hasReported || this.entries.length === 0) return;
