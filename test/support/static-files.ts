@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { open, realpath, stat } from "node:fs/promises";
+import { type FileHandle, open, realpath, stat } from "node:fs/promises";
 import { join, normalize, sep } from "node:path";
 import { mediaTypeOf } from "#sdk/base/http.ts";
 
@@ -14,6 +14,10 @@ export interface StaticFile {
   read(start: number, end: number, blockBytes: number): AsyncIterable<Uint8Array>;
 }
 
+export interface OpenFile extends StaticFile {
+  close(): Promise<void>;
+}
+
 export interface StaticFilesOptions {
   /** Directory served at `/`. */
   readonly root?: string | undefined;
@@ -23,8 +27,8 @@ export interface StaticFilesOptions {
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
-/** The file at a URL's path, if there is one. Directories give their `index.html`. */
-export async function findFile(path: string, options: StaticFilesOptions): Promise<StaticFile | undefined> {
+/** Opens the file at a URL's path, if there is one. Directories give their `index.html`. */
+export async function openFile(path: string, options: StaticFilesOptions): Promise<OpenFile | undefined> {
   for (const name of path.endsWith("/") ? [path, `${path}index.html`] : [path]) {
     const held = options.files.get(name);
     if (held) return inMemory(name, held);
@@ -42,41 +46,40 @@ function contentTypeOf(path: string): string {
   return type.startsWith("text/") ? `${type}; charset=utf-8` : type;
 }
 
-async function onDisk(directory: string, path: string): Promise<StaticFile | undefined> {
+async function onDisk(directory: string, path: string): Promise<OpenFile | undefined> {
   const name = normalize(path);
   if (name.includes("\0") || name.split(/[\\/]/).includes("..")) return undefined;
   let file = join(directory, name);
+  let handle: FileHandle;
   try {
     if ((await stat(file)).isDirectory()) file = join(file, "index.html");
     // A symbolic link must not lead out of the directory either.
     const real = await realpath(file);
     if (!real.startsWith((await realpath(directory)) + sep)) return undefined;
-    const info = await stat(real);
-    if (!info.isFile()) return undefined;
-    return {
-      sizeBytes: info.size,
-      mediaType: contentTypeOf(file),
-      etag: `"${info.size.toString(16)}-${Math.trunc(info.mtimeMs).toString(16)}"`,
-      lastModified: info.mtime,
-      read: (start, end, blockBytes) => readBlocks(real, start, end, blockBytes),
-    };
+    if (!(await stat(real)).isFile()) return undefined;
+    handle = await open(real, "r");
   } catch {
     return undefined;
   }
+  // Headers and body come from one descriptor, because a packager may replace the file between them.
+  const info = await handle.stat();
+  return {
+    sizeBytes: info.size,
+    mediaType: contentTypeOf(file),
+    etag: `"${info.size.toString(16)}-${Math.trunc(info.mtimeMs).toString(16)}"`,
+    lastModified: info.mtime,
+    read: (start, end, blockBytes) => readBlocks(handle, start, end, blockBytes),
+    close: () => handle.close(),
+  };
 }
 
-async function* readBlocks(file: string, start: number, end: number, blockBytes: number) {
-  const handle = await open(file, "r");
-  try {
-    for (let at = start; at < end; ) {
-      const block = Buffer.allocUnsafe(Math.min(blockBytes, end - at));
-      const { bytesRead } = await handle.read(block, 0, block.byteLength, at);
-      if (bytesRead === 0) return;
-      yield block.subarray(0, bytesRead);
-      at += bytesRead;
-    }
-  } finally {
-    await handle.close();
+async function* readBlocks(handle: FileHandle, start: number, end: number, blockBytes: number) {
+  for (let at = start; at < end; ) {
+    const block = Buffer.allocUnsafe(Math.min(blockBytes, end - at));
+    const { bytesRead } = await handle.read(block, 0, block.byteLength, at);
+    if (bytesRead === 0) return;
+    yield block.subarray(0, bytesRead);
+    at += bytesRead;
   }
 }
 
@@ -84,7 +87,7 @@ async function* readBlocks(file: string, start: number, end: number, blockBytes:
 const STARTED = new Date(performance.timeOrigin);
 const etags = new WeakMap<Uint8Array, string>();
 
-function inMemory(path: string, bytes: Uint8Array): StaticFile {
+function inMemory(path: string, bytes: Uint8Array): OpenFile {
   let etag = etags.get(bytes);
   if (!etag) {
     etag = `"${createHash("sha256").update(bytes).digest("hex").slice(0, 16)}"`;
@@ -99,5 +102,6 @@ function inMemory(path: string, bytes: Uint8Array): StaticFile {
       for (let at = start; at < end; at += blockBytes)
         yield bytes.subarray(at, Math.min(end, at + blockBytes));
     },
+    close: () => Promise.resolve(),
   };
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { findFile, type StaticFile, type StaticFilesOptions } from "./static-files.ts";
+import { openFile, type StaticFile, type StaticFilesOptions } from "./static-files.ts";
 import type { CompressedFiles } from "./test-origin-compression.ts";
 import { type Fault, takeFault } from "./test-origin-faults.ts";
 import type { LoggedRequest, RequestLog } from "./test-origin-log.ts";
@@ -56,10 +56,14 @@ export async function answer(site: Site, request: IncomingMessage, response: Ser
     withoutBody(response, entry, fault.status);
   } else if (method !== "GET" && method !== "HEAD") withoutBody(response, entry, 405);
   else {
-    const found = await findFile(path, site);
-    const file = found && site.compressed ? await site.compressed.of(found, request) : found;
-    if (file) await sendFile(site, request, response, { entry, fault, file, pace });
-    else withoutBody(response, entry, 404);
+    const opened = await openFile(path, site);
+    if (!opened) return withoutBody(response, entry, 404);
+    try {
+      const file = (await site.compressed?.of(opened, request)) ?? opened;
+      await sendFile(site, request, response, { entry, fault, file, pace });
+    } finally {
+      await opened.close();
+    }
   }
 }
 

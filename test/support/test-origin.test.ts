@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { renameSync, writeFileSync } from "node:fs";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
@@ -69,6 +70,22 @@ test("the origin serves directories, and nothing outside them", () =>
       ]) {
         assert.equal(await rawStatus(origin, path), 404, path);
       }
+    }),
+  ));
+
+test("a file that is replaced between its headers and its body arrives whole", () =>
+  withDirectory((root) =>
+    withOrigin({ root }, async ({ url, server }) => {
+      server.on("request", (_, response) =>
+        Object.assign(response, {
+          flushHeaders() {
+            writeFileSync(join(root, "draft"), "<p>a longer front</p>");
+            renameSync(join(root, "draft"), join(root, "index.html"));
+          },
+        }),
+      );
+      assert.equal(await (await fetch(url)).text(), "<p>front</p>");
+      assert.equal(await (await fetch(url)).text(), "<p>a longer front</p>");
     }),
   ));
 
