@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { blankPage, openStage } from "#test/support/pages/stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+import { restoreDatabase } from "./database.ts";
 import { type Files, fixture } from "./fixture.ts";
 
 const { plain } = fixture<{ plain: { text: string; files: Files } }>("manifests");
@@ -62,27 +63,6 @@ async function returningVisitor(t: TestContext) {
   for (const [path, bytes] of Object.entries(plain.files)) origin.files.set(`/${path}`, bytes);
   origin.files.set("/rivulet.json", Buffer.from(plain.text));
   const { page } = await stage.open("/blank.html");
-  const json = JSON.stringify(database, (_, value) =>
-    value instanceof Uint8Array ? { $bytes: [...value] } : value,
-  );
-  await page.evaluate(restoreDatabase, json.replaceAll(database.origin, origin.url));
+  await restoreDatabase(page, database, (json) => json.replaceAll(database.origin, origin.url));
   return { page, origin, signalUrl };
-}
-
-/** Runs in the page. */
-function restoreDatabase(json: string): Promise<void> {
-  const { name, version, store, records } = JSON.parse(json, (_, value) => {
-    if (value?.$bytes) return Uint8Array.from(value.$bytes);
-    if (value?.$map) return new Map(value.$map);
-    return value?.$undefined ? undefined : value;
-  });
-  return new Promise((resolve, reject) => {
-    const opening = indexedDB.open(name, version);
-    opening.onupgradeneeded = () => {
-      const created = opening.result.createObjectStore(store);
-      for (const [key, value] of Object.entries(records)) created.put(value, key);
-    };
-    opening.onsuccess = () => resolve(opening.result.close());
-    opening.onerror = () => reject(opening.error);
-  });
 }

@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import type { Viewer } from "../../../support/pages/stage.ts";
+import { waitForStats } from "../../../support/pages/visit.ts";
+import { runningServer } from "../../../support/signaling/running-server.ts";
+import { startTestOrigin } from "../../../support/test-origin.ts";
+import { openCdnStage } from "./cdn-stage.ts";
+
+/** Segments `0.ts`, `1.ts` and so on, which have no piece in common. */
+export function numberedSegments(sizes: readonly number[], version = ""): Uint8Array[] {
+  return sizes.map((outputLength, at) =>
+    createHash("shake256", { outputLength }).update(`${version} ${at}`).digest(),
+  );
+}
+
+/** One title on a CDN of another origin, with `--origin-map`. Its viewers request segments as a player does. */
+export async function openMappedStage(
+  t: TestContext,
+  first: readonly Uint8Array[],
+  cacheControl = "max-age=3600",
+) {
+  const folder = mkdtempSync(join(tmpdir(), "rivulet-video-"));
+  let segments = first;
+  const publish = (next: readonly Uint8Array[]) => {
+    segments = next;
+    for (const [at, bytes] of next.entries()) writeFileSync(join(folder, `${at}.ts`), bytes);
+  };
+  publish(first);
+  const cdn = await startTestOrigin({ mounts: { "/video/": folder }, cacheControl });
+  t.after(() => cdn.close());
+  const stage = await openCdnStage(t, { mounts: {}, files: {}, playlists: {} });
+  const server = await runningServer(t, { originMap: [`${cdn.url}/video/=${folder}`] });
+
+  /** Checks each segment's bytes. */
+  async function play({ page }: Viewer, numbers: readonly number[], dueInMs = 60_000): Promise<void> {
+    const playback = JSON.stringify({ dueInMs, playlist: `${cdn.url}/video/index.m3u8` });
+    for (const number of numbers) {
+      const got = await page.evaluate(`Rivulet.current
+        .fetch("${cdn.url}/video/${number}.ts", { playback: ${playback} })
+        .then((response) => response.arrayBuffer())
+        .then((bytes) => crypto.subtle.digest("SHA-256", bytes))
+        .then((hash) => btoa(String.fromCharCode(...new Uint8Array(hash))))`);
+      const hash = createHash("sha256").update(segments[number] ?? "");
+      assert.equal(got, hash.digest("base64"), `the bytes of segment ${number}`);
+    }
+  }
+
+  return {
+    cdn,
+    site: stage.site,
+    server,
+    publish,
+    play,
+    visit: (attributes = "", script = "/rivulet.js") =>
+      stage.visit(`<script src="${script}" data-signal="${server.url}" ${attributes}></script>`),
+    /** Loads a segment from the origin, and waits for a peer. */
+    async join(viewer: Viewer, number = 0): Promise<void> {
+      await play(viewer, [number], 0);
+      await viewer.page.evaluate("Rivulet.current.ready");
+      await waitForStats(viewer, ({ peers }) => peers.length > 0);
+    },
+    /** The numbers of the segments that the CDN has sent since the last call. */
+    downloads(): number[] {
+      const sent = cdn.log.requests().filter(({ bytes }) => bytes > 0);
+      cdn.log.reset();
+      return sent.map(({ path }) => Number(/(\d+)\.ts/.exec(path)?.[1]));
+    },
+  };
+}
