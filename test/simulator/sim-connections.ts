@@ -133,6 +133,7 @@ export class SimConnections {
   send(peer: PeerId, frame: Frame): void {
     const end = this.#ends.get(peer);
     if (!end?.open || this.#host.silent) return;
+    if (this.#host.onlyPromises && (frame.type === "have" || frame.type === "chunk")) return;
     const { controlLane, highWatermarkBytes } = this.#world.options;
     const bytes = frameBytes(frame);
     // A bye stays behind the chunks: the connection closes after it.

@@ -47,6 +47,8 @@ export class SimHost extends HostMetrics {
   hasLeft = false;
   /** It receives, but no longer sends. */
   silent = false;
+  /** It says what it wants, fetches and expects, but neither announces nor sends a piece. */
+  onlyPromises = false;
   /** For what runs in the page beside the engine. */
   onEvent: ((event: EngineEvent) => void) | undefined;
   onGrew: (() => void) | undefined;

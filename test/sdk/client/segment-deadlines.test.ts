@@ -8,7 +8,7 @@ import { SegmentDeadlines } from "#sdk/client/segment-deadlines.ts";
 function viewer(originRate: number, peersRate = 0) {
   const swarm = new SwarmBandwidth();
   if (peersRate) swarm.received(peersRate, 1000, 0);
-  const deadlines = new SegmentDeadlines({}, swarm);
+  const deadlines = new SegmentDeadlines({}, { swarm, originAlone: originRate });
   const origin = { bytesPerSecond: originRate, firstByteMs: 0 };
   const next = (playback: Partial<Playback> = {}) =>
     deadlines.next(origin, { dueInMs: 9000, lengthBytes: 800_000, ...playback }, 0);
@@ -55,7 +55,7 @@ test("a segment that is late or abandoned caps the estimate at the rate at which
 });
 
 test("after a segment that waited and came late the next ones do not wait, until that has faded", () => {
-  const deadlines = new SegmentDeadlines({}, new SwarmBandwidth());
+  const deadlines = new SegmentDeadlines({}, { swarm: new SwarmBandwidth(), originAlone: 0 });
   const next = () =>
     deadlines.next({ bytesPerSecond: 2_500_000, firstByteMs: 0 }, { dueInMs: 4000, lengthBytes: 800_000 }, 0);
   const first = next();

@@ -42,6 +42,7 @@ function playerOf(t: TestContext, segment: Partial<VhsSegment> = {}, hook = (opt
     segment: { map },
     playlist: {},
     mediaIndex: 1,
+    duration: 4,
     timeline: 0,
     ...segment,
   };

@@ -62,6 +62,10 @@ export class LivePlaylist implements Playlist {
     host.onEvent = (event) => this.#onEvent(event);
   }
 
+  get newest(): number {
+    return this.#reloads.end - 1;
+  }
+
   whenPublished(index: number, then: () => void): void {
     this.#reloads.whenPublished(index, then);
   }

@@ -91,7 +91,7 @@ export class SimPlayer {
     this.#options = { ...DEFAULTS, ...options };
     this.#predictor = new SegmentPredictor(playlist.content.geometry);
     this.#track = new PlayedTrack(playlist.content.geometry);
-    this.#deadlines = new SegmentDeadlines({}, host.bandwidth.swarm);
+    this.#deadlines = new SegmentDeadlines({}, host.bandwidth);
     this.#joinedAt = options.joinedAt ?? queue.now;
     this.next = playlist.first;
     if (options.loadEngine === undefined) this.#startEngine();
@@ -122,11 +122,11 @@ export class SimPlayer {
   /** The media time that is being played, ms. */
   get positionMs(): number {
     return (
-      this.next * this.#playlist.ladder.segmentMs - (this.#emptyAt ? this.#bufferMs : this.#totals.loadedMs)
+      this.next * this.#playlist.ladder.segmentMs - (this.#emptyAt ? this.bufferMs : this.#totals.loadedMs)
     );
   }
 
-  get #bufferMs(): number {
+  get bufferMs(): number {
     return Math.max(0, (this.#emptyAt ?? 0) - this.#queue.now);
   }
 
@@ -136,7 +136,7 @@ export class SimPlayer {
 
   #loadWhenDue(): void {
     if (this.hasEnded) return;
-    const waitMs = this.#bufferMs - this.#options.maxBufferMs;
+    const waitMs = this.bufferMs - this.#options.maxBufferMs;
     if (waitMs > 0) return this.#queue.after(Math.ceil(waitMs), () => this.#loadWhenDue());
     this.#playlist.whenPublished(this.next, () => this.#request());
   }
@@ -144,7 +144,10 @@ export class SimPlayer {
   #request(rendition = this.#chooseRendition()): void {
     if (this.hasEnded) return;
     this.#rendition = rendition;
-    const playback = { dueInMs: this.#bufferMs };
+    const playback = { dueInMs: this.bufferMs };
+    const { newest = Number.POSITIVE_INFINITY, ladder } = this.#playlist;
+    const newestDueInMs = playback.dueInMs + (newest - this.next) * ladder.segmentMs;
+    const targetMs = Math.min(this.#options.maxBufferMs, newestDueInMs);
     const since = this.#queue.now;
     const segment = { rendition: this.#rendition, index: this.next };
     const dueInMs = () => later(playback, this.#queue.now - since).dueInMs;
@@ -155,7 +158,7 @@ export class SimPlayer {
       if (this.#engine !== "running") return this.#loadUnlisted(segment);
       this.#playlist.lookUp(segment, dueInMs(), (resource) => {
         if (resource === undefined) this.#loadUnlisted(segment);
-        else this.#load(resource, dueInMs());
+        else this.#load(resource, dueInMs(), targetMs);
       });
     };
     const isAhead = playback.dueInMs > this.#aheadMs;
@@ -198,7 +201,7 @@ export class SimPlayer {
     this.#abandonIfLate(0, { loadedBytes: () => this.host.originBytes - before, abort });
   }
 
-  #load(resource: number, dueInMs: number): void {
+  #load(resource: number, dueInMs: number, targetMs: number): void {
     const { host } = this;
     const { content } = this.#playlist;
     const lengthBytes = content.geometry.resource(resource).sizeBytes;
@@ -206,7 +209,7 @@ export class SimPlayer {
     const partMs = segmentMs < second ? segmentMs : undefined;
     const { deadline, took } = this.#deadlines.next(
       host.bandwidth.origin,
-      { dueInMs, lengthBytes, live: content.geometry.isBroadcast, partMs },
+      { dueInMs, lengthBytes, live: content.geometry.isBroadcast, partMs, durationMs: segmentMs, targetMs },
       host.now,
     );
     const onDone = (ms: number) => {
@@ -239,7 +242,7 @@ export class SimPlayer {
       if (this.hasEnded || this.next !== index) return;
       const bytesPerMs = load.loadedBytes() / (this.#queue.now - since);
       const leftBytes = segmentBytes(ladder, rendition) - load.loadedBytes();
-      const inTime = bytesPerMs * this.#bufferMs;
+      const inTime = bytesPerMs * this.bufferMs;
       let lower = rendition - 1;
       while (lower > 0 && segmentBytes(ladder, lower) > inTime) lower--;
       if (bytesPerMs === 0 || leftBytes <= Math.max(inTime, 2 * segmentBytes(ladder, lower)))
@@ -275,7 +278,7 @@ export class SimPlayer {
     const fits = (bytesPerSecond: number, rendition: number) =>
       rendition <= this.#options.maxRendition &&
       bytesPerSecond <= estimate * (rendition > this.#rendition ? UP_SHARE : STAY_SHARE) &&
-      (segmentBytes(ladder, rendition) * second) / estimate <= this.#bufferMs;
+      (segmentBytes(ladder, rendition) * second) / estimate <= this.bufferMs;
     return Math.max(0, ladder.bytesPerSecond.map(fits).lastIndexOf(true));
   }
 

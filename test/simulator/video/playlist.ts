@@ -23,6 +23,8 @@ export interface Playlist {
   /** The segment that playback starts with, and the one after the last. */
   readonly first: number;
   readonly end: number;
+  /** In a live stream: the newest segment that the player knows of. */
+  readonly newest?: number;
   /** The pieces that the viewer has when it joins. */
   readonly stored?: Iterable<number>;
   /** Where a private content meets its peers. */

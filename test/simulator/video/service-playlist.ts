@@ -39,6 +39,10 @@ export class ServicePlaylist implements Playlist {
     this.content = { content: contentNo(2 + host.index), geometry: Geometry.growing(true) };
   }
 
+  get newest(): number {
+    return this.#reloads.end - 1;
+  }
+
   whenPublished(index: number, then: () => void): void {
     this.#reloads.whenPublished(index, then);
   }

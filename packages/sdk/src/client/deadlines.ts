@@ -86,7 +86,7 @@ const SHORT_BUFFER_MS = 4.5 * second;
 const ORIGIN_LEAD_MS = 1 * second;
 const UNMEASURED_BYTES_PER_SECOND = 1_000_000;
 
-/** How long a segment may take, the origin's part included. */
+/** How long a segment may take at most, the origin's part included. `BufferRamp` may allow less. */
 export function segmentBudgetMs({ dueInMs }: Playback): number {
   const reserveMs = Math.max(MIN_RESERVE_MS, Math.min(SHORT_RESERVE_MS, dueInMs / 2), dueInMs / 3);
   return Math.max(0, Math.min(MAX_WAIT_MS, dueInMs - reserveMs));
@@ -96,9 +96,9 @@ export function segmentBudgetMs({ dueInMs }: Playback): number {
 export function segmentDeadline(
   options: WaitOptions,
   bandwidth: Line | undefined,
-  segment: Playback & { readonly lengthBytes: number },
+  segment: Playback & { readonly lengthBytes: number; readonly budgetMs?: number },
 ): Deadline {
-  const { lengthBytes, bytes = lengthBytes } = segment;
+  const { lengthBytes, bytes = lengthBytes, budgetMs = segmentBudgetMs(segment) } = segment;
   const bytesPerSecond =
     bandwidth?.bytesPerSecond ?? options.minBytesPerSecond ?? UNMEASURED_BYTES_PER_SECOND;
   const minBytesPerSecond =
@@ -106,7 +106,7 @@ export function segmentDeadline(
   const responseMs = Math.max(0, (bandwidth?.firstByteMs ?? 0) - ORIGIN_LEAD_MS);
   const originMs = responseMs + (Math.min(bytes, lengthBytes) * second) / minBytesPerSecond;
   // Below 0 the first bytes are overdue. Otherwise the last ones would wait for peers until after the budget.
-  const firstByteMs = segmentBudgetMs(segment) - originMs;
+  const firstByteMs = budgetMs - originMs;
   return {
     firstByteMs,
     discoveryTimeoutMs: Math.max(0, Math.min(firstByteMs, discoveryTimeoutMs(options))),

@@ -8,6 +8,15 @@ export interface Playback {
   readonly bytes?: number;
   /** Set for an LL-HLS part (`EXT-X-PART`): its duration in ms, or 0 if that is unknown. */
   readonly partMs?: number | undefined;
+  /** How long the segment plays, in ms at the current playback rate. */
+  readonly durationMs?: number | undefined;
+  /**
+   * The player's buffer target in ms; in a live stream, at most the time until its newest segment is due. With this and
+   * `durationMs`, slow peers cannot keep the buffer from growing.
+   */
+  readonly targetMs?: number | undefined;
+  /** In a live stream: how long the playlist keeps a segment, ms. The page leaves its swarms after that. Default: 30 s. */
+  readonly windowMs?: number | undefined;
   /** The URL of the HLS playlist or DASH MPD that the player was given. Rivulet finds the stream's manifest by it. */
   readonly playlist?: string | undefined;
   /** Whether that is a live stream, if the player knows. */

@@ -1,6 +1,7 @@
 import { second } from "../base/time.ts";
 import type { Deadline } from "../engine/io.ts";
-import type { SwarmBandwidth } from "./bandwidth/swarm-bandwidth.ts";
+import type { BandwidthEstimator } from "./bandwidth/bandwidth-estimator.ts";
+import { BufferRamp } from "./buffer-floor.ts";
 import { later, MAX_WAIT_MS, segmentBudgetMs, segmentDeadline, type WaitOptions } from "./deadlines.ts";
 import type { Line, Playback } from "./playback.ts";
 
@@ -14,12 +15,16 @@ const SMALL_TRACK = /^(audio|init|subtitle|text)/;
 /** An origin that needs longer for a segment is the bottleneck, unless peers are below this share of its rate. */
 const SLOW_ORIGIN_MS = 1 * second;
 const PEERS_SHARE = 1 / 2;
-/** A live audience joins in a rush. So a viewer's first segments wait for its connections, with this margin for the origin. */
+/** A source keeps up with playback if it sends a segment in this share of its duration. */
+const KEEPS_UP_SHARE = 0.9;
+/** A live audience joins in a rush. So a viewer's first segments wait for its connections. */
 const JOINING_SEGMENTS = 3;
-const JOINING_MARGIN = 1.25;
-const JOINING_RESERVE_MS = second / 2;
+/** A wait beyond the deadline leaves the origin this multiple of its time, and this much buffer. */
+const ORIGIN_MARGIN = 1.25;
+const LAST_RESERVE_MS = second / 2;
 
 type Segment = Playback & { readonly lengthBytes: number };
+type Bandwidth = Pick<BandwidthEstimator, "swarm" | "originAlone">;
 
 /**
  * The deadlines of one page's segments. One that waited and then missed its budget shows that the estimates do not hold,
@@ -27,13 +32,15 @@ type Segment = Playback & { readonly lengthBytes: number };
  */
 export class SegmentDeadlines {
   readonly #options: WaitOptions;
-  readonly #swarm: SwarmBandwidth;
+  readonly #bandwidth: Bandwidth;
+  readonly #videoRamp = new BufferRamp();
+  readonly #audioRamp = new BufferRamp();
   #lateMs = 0;
   #count = 0;
 
-  constructor(options: WaitOptions, swarm: SwarmBandwidth) {
+  constructor(options: WaitOptions, bandwidth: Bandwidth) {
     this.#options = options;
-    this.#swarm = swarm;
+    this.#bandwidth = bandwidth;
   }
 
   /** `took` is called when the segment is complete, or when the player abandons it after so many bytes. */
@@ -42,37 +49,54 @@ export class SegmentDeadlines {
     segment: Segment,
     now: number,
   ): { readonly deadline: Deadline; took(ms: number, bytes?: number): void } {
-    const swarm = this.#swarm;
+    const { swarm, originAlone } = this.#bandwidth;
     const { lengthBytes } = segment;
-    const earlier = { ...segment, ...later(segment, LATENESS_WEIGHT * this.#lateMs) };
-    const deadline = segmentDeadline(this.#options, origin, earlier);
-    this.#lateMs *= LATENESS_DECAY;
     const originRate = origin?.bytesPerSecond ?? Number.POSITIVE_INFINITY;
-    const budgetMs = segmentBudgetMs(segment);
     const isVideo = segment.bytes === undefined && !SMALL_TRACK.test(segment.group ?? "");
+    const ramp = isVideo ? this.#videoRamp : this.#audioRamp;
+    const aloneMs = (lengthBytes * second) / (originAlone || originRate);
+    const earlier = { ...segment, ...later(segment, LATENESS_WEIGHT * this.#lateMs) };
+    const deadline = segmentDeadline(this.#options, origin, {
+      ...earlier,
+      budgetMs: Math.min(segmentBudgetMs(earlier), ramp.budgetMs(segment, aloneMs, now)),
+    });
+    this.#lateMs *= LATENESS_DECAY;
+    const budgetMs = segmentBudgetMs(segment);
     const reliesOnPeers = isVideo && swarm.expected(now) > originRate;
     const took = (ms: number, bytes = lengthBytes) => {
+      ramp.arrived(segment, ms);
       if (segmentBudgetMs(earlier) > 0) this.#lateMs = Math.max(this.#lateMs, ms - budgetMs);
       // Players abandon a slow segment before its budget ends.
       const isLate = ms > Math.max(MIN_LATE_MS, bytes < lengthBytes ? budgetMs / 2 : budgetMs);
       swarm.loaded((bytes * second) / ms, reliesOnPeers && isLate, now + ms);
     };
-    const waits = isVideo && budgetMs > 0 && this.#waits(segment, originRate, now);
+    const originMs = (lengthBytes * second) / originRate;
+    const waits = isVideo && budgetMs > 0 && this.#waits(segment, { originMs, aloneMs }, now);
     return { deadline: { ...deadline, ...waits }, took };
   }
 
-  #waits(segment: Segment, originRate: number, now: number): Pick<Deadline, "peersFirstMs" | "crowdMs"> {
-    const { lengthBytes, dueInMs, live, partMs } = segment;
-    const swarm = this.#swarm;
-    const originMs = (lengthBytes * second) / originRate;
+  /** `originMs`: how long a fallback takes. `aloneMs`: how long the segment would take without Rivulet. */
+  #waits(
+    segment: Segment,
+    { originMs, aloneMs }: Record<"originMs" | "aloneMs", number>,
+    now: number,
+  ): Pick<Deadline, "peersFirstMs" | "crowdMs"> {
+    const { lengthBytes, dueInMs, durationMs = 0, live, partMs } = segment;
+    const { swarm } = this.#bandwidth;
+    const peersMs = (lengthBytes * second) / swarm.measured;
     const budgetMs = segmentBudgetMs(segment);
+    const keepsUp = (ms: number) => ms < KEEPS_UP_SHARE * durationMs;
     const isJoining = this.#count++ < JOINING_SEGMENTS && live && partMs === undefined;
-    const isOriginFull =
-      originMs > SLOW_ORIGIN_MS && swarm.isSharing(now) && swarm.measured > PEERS_SHARE * originRate;
-    if (isOriginFull) return { peersFirstMs: Math.min(MAX_WAIT_MS, Math.max(budgetMs, originMs)) };
+    const isOriginSlow = originMs > Math.max(SLOW_ORIGIN_MS, PEERS_SHARE * peersMs) && swarm.isSharing(now);
+    const sparingMs = Math.min(MAX_WAIT_MS, Math.max(budgetMs, originMs));
+    if (isOriginSlow && !keepsUp(aloneMs)) return { peersFirstMs: sparingMs };
     // Peers that are known to be too slow would upload what the origin then sends as well.
-    if (!isJoining || (swarm.measured > 0 && (lengthBytes * second) / swarm.measured > budgetMs)) return {};
-    const peersFirstMs = Math.min(budgetMs, dueInMs - JOINING_MARGIN * originMs - JOINING_RESERVE_MS);
-    return { ...(peersFirstMs > 0 && { peersFirstMs }), crowdMs: budgetMs };
+    const isRush = isJoining && (swarm.measured === 0 || peersMs <= budgetMs);
+    const mayBeFull = live && isOriginSlow;
+    if (!isRush && !mayBeFull) return {};
+    // It may be this viewer's own link that is slow, so outside a crowd the origin can still deliver in time.
+    const peersFirstMs = Math.min(budgetMs, dueInMs - ORIGIN_MARGIN * originMs - LAST_RESERVE_MS);
+    const waits = peersFirstMs > 0 && (isRush || keepsUp(peersMs));
+    return { ...(waits && { peersFirstMs }), crowdMs: mayBeFull ? sparingMs : budgetMs };
   }
 }

@@ -12,9 +12,21 @@ export interface DashPlayer {
   getSource?(): string | object;
   /** @throws until playback is set up. */
   isDynamic?(): boolean;
+  getSettings?(): { readonly streaming?: { readonly buffer?: DashBufferSettings } };
+  /** The lowest first. */
+  getRepresentationsByType?(type: string): readonly { readonly id: string }[];
+  /** How far the playhead is behind the camera, s. */
+  getCurrentLiveLatency?(): number;
+  getDvrWindow?(): { readonly size: number };
   getAutoPlay?(): boolean;
   on?(type: string, listener: DashListener): void;
   off?(type: string, listener: DashListener): void;
+}
+
+/** In s. For long videos the target at the top quality is higher still, which changes nothing here. */
+interface DashBufferSettings {
+  readonly bufferTimeDefault?: number;
+  readonly bufferTimeAtTopQuality?: number;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: no other event type fits all overloads in dash.js's own declarations.
@@ -89,8 +101,12 @@ export interface DashFragmentRequest {
   readonly mediaType: string | null;
   /** Its start on the player's timeline, s; NaN for anything but a media segment. */
   readonly startTime: number;
+  readonly duration?: number;
   readonly isPartialSegmentRequest: boolean;
-  readonly representation?: { readonly adaptation?: { readonly period?: { readonly id: string } } } | null;
+  readonly representation?: {
+    readonly id?: string;
+    readonly adaptation?: { readonly period?: { readonly id: string } };
+  } | null;
   startDate: Date;
   firstByteDate: Date;
   resourceTimingValues?: object | undefined;

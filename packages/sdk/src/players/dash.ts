@@ -5,7 +5,13 @@ import type { DashFragmentLoaded, DashPlayer, DashRequest, DashXhrLoader } from 
 import { DashSegmentLoad } from "./dash-loader.ts";
 import { measureDash } from "./dash-quality.ts";
 import { isSupported, sharedRequest } from "./segment-request.ts";
-import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
+import {
+  bufferTarget,
+  dueInMs,
+  type PlayedStream,
+  playedStream,
+  type SegmentSource,
+} from "./segment-source.ts";
 
 export type { DashPlayer, SegmentSource };
 
@@ -117,7 +123,11 @@ class DashExtension {
       withCredentials: credentials === "include",
       authHeaders,
       dueMs: dashDueInMs(this.#player, request),
-      stream: { ...streamOf(this.#player), group: groupOf(request) },
+      stream: {
+        ...streamOf(this.#player),
+        group: groupOf(request),
+        ...attempt(() => targetOf(this.#player, request)),
+      },
     });
   }
 }
@@ -146,6 +156,24 @@ function streamOf(player: DashPlayer): PlayedStream {
     attempt(() => player.getSource?.()),
     attempt(() => player.isDynamic?.()),
   );
+}
+
+/** The newest segment that a live MPD offers began one or two of its durations ago. */
+const NEWEST_AGE = 1.5;
+
+/** @throws until playback is set up. */
+function targetOf(player: DashPlayer, { customData: { request } }: DashRequest): PlayedStream | undefined {
+  const { duration, mediaType, representation } = request ?? {};
+  const { bufferTimeDefault, bufferTimeAtTopQuality } = player.getSettings?.().streaming?.buffer ?? {};
+  if (!duration || !mediaType) return undefined;
+  const isTop = player.getRepresentationsByType?.(mediaType).at(-1)?.id === representation?.id;
+  const goal = (isTop ? bufferTimeAtTopQuality : bufferTimeDefault) ?? 0;
+  const media = player.getVideoElement();
+  const live = player.isDynamic?.() && {
+    newestStart: media.currentTime + (player.getCurrentLiveLatency?.() ?? 0) - NEWEST_AGE * duration,
+    window: player.getDvrWindow?.().size ?? 0,
+  };
+  return bufferTarget(media, { duration, goal, live });
 }
 
 /** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */

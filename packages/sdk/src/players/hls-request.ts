@@ -4,7 +4,7 @@ import { second } from "../base/time.ts";
 import { NAMED_SEGMENTS } from "../content/segment-query.ts";
 import { type HlsLoadOptions, HlsSegmentLoad } from "./hls-loader.ts";
 import { leftToPlayer, sharedRequest } from "./segment-request.ts";
-import { dueInMs, type PlayedStream, playedStream } from "./segment-source.ts";
+import { bufferTarget, dueInMs, type PlayedStream, playedStream } from "./segment-source.ts";
 import { watchChanges } from "./xhr-changes.ts";
 
 /** What the page's `xhrSetup` or `fetchSetup` has made of a request. */
@@ -64,7 +64,8 @@ export function streamOf(player: Hls | undefined): PlayedStream {
   return playedStream(player?.url, details?.live);
 }
 
-function placeOf({ levels, audioTracks }: Hls, { frag, part }: FragmentLoaderContext): PlayedStream {
+function placeOf(player: Hls, { frag, part }: FragmentLoaderContext): PlayedStream {
+  const { levels, audioTracks, media, config } = player;
   const { type, level, sn, cc } = frag;
   if (sn === "initSegment") return { group: sn };
   const { details } = { main: levels, audio: audioTracks, subtitle: undefined }[type]?.[level] ?? {};
@@ -77,5 +78,11 @@ function placeOf({ levels, audioTracks }: Hls, { frag, part }: FragmentLoaderCon
       url,
       range: end ? { offset, sizeBytes: end - offset } : undefined,
     }));
-  return { group: `${type} ${cc}`, segments };
+  const buffering = {
+    duration: (part ?? frag).duration,
+    // hls.js 1.5 does not tell how far `maxBufferSize` takes it beyond the setting.
+    goal: player.maxBufferLength || Math.min(config.maxBufferLength, config.maxMaxBufferLength),
+    live: details?.live && { newestStart: all.at(-1)?.start ?? 0, window: details.totalduration },
+  };
+  return { group: `${type} ${cc}`, segments, ...(media && bufferTarget(media, buffering)) };
 }

@@ -19,7 +19,10 @@ export interface SegmentSource {
 }
 
 /** Which stream a segment belongs to, and its place there. */
-export type PlayedStream = Pick<Playback, "playlist" | "live" | "group" | "segments">;
+export type PlayedStream = Pick<
+  Playback,
+  "playlist" | "live" | "group" | "segments" | "durationMs" | "targetMs" | "windowMs"
+>;
 
 /** @param source what the player was given. Only an HTTP URL names a stream: no `blob:`, `data:` or parsed playlist. */
 export function playedStream(source: unknown, live: boolean | undefined): PlayedStream {
@@ -58,12 +61,35 @@ export function dueInMs(
   buffered?: readonly MediaRange[],
 ): number {
   if (!media) return 0;
-  const { currentTime, playbackRate } = media;
+  const { currentTime } = media;
   const isAtPlayhead = ({ start, end }: MediaRange) =>
     currentTime >= start - SKIPPED_GAP && currentTime < end;
   if (!(buffered ?? rangesOf(media.buffered)).some(isAtPlayhead)) return 0;
-  const aheadSeconds = Math.max(0, atSeconds - currentTime);
-  return (aheadSeconds * second) / Math.max(1, Math.abs(playbackRate));
+  return playingMs(media, Math.max(0, atSeconds - currentTime));
+}
+
+function playingMs({ playbackRate }: Pick<PlayingMedia, "playbackRate">, seconds: number): number {
+  return (seconds * second) / Math.max(1, Math.abs(playbackRate));
+}
+
+/** A segment and its player's buffer, s. */
+interface Buffering {
+  readonly duration: number;
+  /** How far ahead of the playhead the player wants to load. */
+  readonly goal: number;
+  /** In a live stream: where its newest segment starts, and the length of the playlist. */
+  readonly live?: { readonly newestStart: number; readonly window: number } | false | undefined;
+}
+
+export function bufferTarget(
+  media: Omit<PlayingMedia, "buffered">,
+  { duration, goal, live }: Buffering,
+): PlayedStream {
+  return {
+    durationMs: playingMs(media, duration),
+    targetMs: playingMs(media, live ? Math.min(goal, live.newestStart - media.currentTime) : goal),
+    ...(live && { windowMs: live.window * second }),
+  };
 }
 
 function rangesOf(ranges: PlayingMedia["buffered"]): MediaRange[] {

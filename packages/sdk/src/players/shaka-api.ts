@@ -12,6 +12,8 @@ export interface ShakaPlayer {
   isLive?(): boolean;
   /** A recording that still grows. */
   isInProgress?(): boolean;
+  seekRange?(): MediaRange;
+  getConfiguration?(): { readonly streaming: { readonly bufferingGoal: number } };
   isBuffering?(): boolean;
   getVariantTracks?(): readonly ShakaVariant[];
   addEventListener?(type: "loading" | "unloading", listener: () => void): void;
@@ -106,7 +108,14 @@ export interface ShakaContext {
 export interface ShakaSegmentIndex {
   /** The position of the segment at a time, s. */
   find(time: number): number | null;
-  get(position: number): { getUris(): string[]; getStartByte(): number; getEndByte(): number | null } | null;
+  get(position: number): ShakaReference | null;
+}
+
+export interface ShakaReference {
+  getUris(): string[];
+  getStartTime(): number;
+  getStartByte(): number;
+  getEndByte(): number | null;
 }
 
 export interface ShakaResponse {

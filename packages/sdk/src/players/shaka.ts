@@ -3,7 +3,13 @@ import { second } from "../base/time.ts";
 import { NAMED_SEGMENTS } from "../content/segment-query.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { isSupported, sharedRequest } from "./segment-request.ts";
-import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
+import {
+  bufferTarget,
+  dueInMs,
+  type PlayedStream,
+  playedStream,
+  type SegmentSource,
+} from "./segment-source.ts";
 import type {
   ShakaContext,
   ShakaLibrary,
@@ -69,7 +75,9 @@ export function rivuletShaka(
       authHeaders: source.authHeaders,
       dueMs: shakaDueInMs(player, context),
       partMs: part && (part.getEndTime() - part.getStartTime()) * second,
-      stream: context?.isPreload ? {} : { ...streamOf(player), ...placeOf(context) },
+      stream: context?.isPreload
+        ? {}
+        : { ...streamOf(player), ...placeOf(context), ...targetOf(player, context) },
     });
     if (!init) {
       const operation = loadPlainly();
@@ -206,6 +214,27 @@ function placeOf({ segment, stream }: ShakaContext = {}): PlayedStream {
     };
   });
   return { group: stream?.type ?? "", segments };
+}
+
+function targetOf(player: ShakaPlayer, { segment, stream }: ShakaContext = {}): PlayedStream {
+  const media = player.getMediaElement();
+  const goal = player.getConfiguration?.().streaming.bufferingGoal;
+  if (!segment || !media || goal === undefined) return {};
+  const [start, end] = [segment.getStartTime(), segment.getEndTime()];
+  const range = streamOf(player).live && player.seekRange?.();
+  if (!range) return bufferTarget(media, { duration: end - start, goal });
+  const index = stream?.segmentIndex;
+  let newestStart = start;
+  for (let at = index?.find(end) ?? Number.NaN; at >= 0 && newestStart < start + goal; at++) {
+    const next = index?.get(at);
+    if (!next) break;
+    newestStart = Math.max(start, next.getStartTime());
+  }
+  return bufferTarget(media, {
+    duration: end - start,
+    goal,
+    live: { newestStart, window: end - range.start },
+  });
 }
 
 /** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */

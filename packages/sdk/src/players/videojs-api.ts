@@ -56,12 +56,15 @@ export interface VhsSegmentLoader {
   readonly pendingSegment_: VhsSegment | null;
   /** The ranges of this loader's own kind, audio or video. */
   buffered_(): PlayingMedia["buffered"];
+  /** In s. It grows with the playhead's position. */
+  goalBufferLength_?(): number;
 }
 
 export interface VhsSegment {
   readonly uri: string;
   /** On the player's timeline, s. */
   readonly startOfSegment: number;
+  readonly duration: number;
   /** Set for a low-latency part. `duration`: s; a preload hint has none. */
   readonly part?: { readonly duration?: number } | null;
   readonly segment: { readonly map?: { readonly resolvedUri: string } };

@@ -4,7 +4,13 @@ import { segmentBudgetMs } from "../client/deadlines.ts";
 import { NAMED_SEGMENTS } from "../content/segment-query.ts";
 import { type LazySegmentSource, lazySource } from "./lazy-source.ts";
 import { leftToPlayer, type SegmentRequest, sharedRequest } from "./segment-request.ts";
-import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
+import {
+  bufferTarget,
+  dueInMs,
+  type PlayedStream,
+  playedStream,
+  type SegmentSource,
+} from "./segment-source.ts";
 import type {
   Vhs,
   VhsRequestOptions,
@@ -110,6 +116,7 @@ function segmentOf(
       stream: {
         ...playedStream(vhs.source_?.src, !pending.playlist.endList),
         ...(uri === pending.uri ? placeOf(pending, loader === mainSegmentLoader_) : { group: "init" }),
+        ...(uri === pending.uri && targetOf(tech, pending, loader.goalBufferLength_?.() ?? 0)),
       },
       partMs: uri === pending.uri && pending.part ? (pending.part.duration ?? 0) * second : undefined,
     };
@@ -124,6 +131,16 @@ function placeOf({ playlist, mediaIndex, part, timeline }: VhsSegment, isMain: b
     range: byterange && { offset: Number(byterange.offset), sizeBytes: Number(byterange.length) },
   }));
   return { group: `${isMain ? "main" : "audio"} ${timeline}`, segments };
+}
+
+function targetOf(tech: VideojsTech, segment: VhsSegment, goal: number): PlayedStream {
+  const { playlist, mediaIndex, startOfSegment, duration, part } = segment;
+  const count = playlist.segments?.length ?? 0;
+  const live = !playlist.endList && {
+    newestStart: startOfSegment + (count - 1 - mediaIndex) * duration,
+    window: part ? 0 : count * duration,
+  };
+  return bufferTarget(tech.el(), { duration, goal, live });
 }
 
 /** Who loads a segment is decided when its request is sent: by then all of the page's hooks have changed it. */

@@ -5,6 +5,9 @@ import type { OriginCapacity } from "./origin-capacity.ts";
 import { SendingRate } from "./sending-rate.ts";
 import { SwarmBandwidth } from "./swarm-bandwidth.ts";
 
+/** Without peers beside it, the origin counts as at most this many times as fast. */
+const MAX_OVER_SHARED = 2;
+
 /**
  * Measures throughput while data is flowing, and the origin's time to first byte. A player's ABR gets load times that are
  * derived from this estimate: by its real load time a cached segment would look like infinite bandwidth, and one that
@@ -15,6 +18,8 @@ export class BandwidthEstimator {
   readonly #now: () => number;
   readonly #capacity: OriginCapacity | undefined;
   readonly #origin = new SendingRate();
+  /** Origin and peers together, while the origin sends. */
+  readonly #downlink = new SendingRate();
   readonly #peers = new Set<PeerId>();
   #openBodies = 0;
   #lastAt = 0;
@@ -45,7 +50,7 @@ export class BandwidthEstimator {
 
   originEnded(): void {
     this.#add(0);
-    if (--this.#openBodies === 0) this.#origin.endSample();
+    if (--this.#openBodies === 0) this.#endSample();
     this.#capacity?.end();
   }
 
@@ -53,10 +58,12 @@ export class BandwidthEstimator {
   originLoaded(bytes: number, { firstByteMs, bodyMs }: SegmentTiming): void {
     this.#addFirstByte(firstByteMs);
     this.#origin.add(bytes, bodyMs);
-    this.#origin.endSample();
+    this.#downlink.add(bytes, bodyMs);
+    this.#endSample();
   }
 
   peersSent(bytes: number): void {
+    if (this.#openBodies > 0) this.#downlink.add(bytes, 0);
     this.#capacity?.peersSent(bytes);
   }
 
@@ -77,6 +84,11 @@ export class BandwidthEstimator {
     return bytesPerSecond > 0 ? { bytesPerSecond, firstByteMs: this.#firstByteMs ?? 0 } : undefined;
   }
 
+  /** The origin's rate without Rivulet: peers may have taken downlink from it, unless it is the bottleneck itself. */
+  get originAlone(): number {
+    return Math.min(this.#downlink.bytesPerSecond, MAX_OVER_SHARED * this.#origin.bytesPerSecond);
+  }
+
   /** What a player can expect of origin and peers. Undefined until anything was measured. */
   get estimate(): Line | undefined {
     const { origin, swarm } = this;
@@ -94,7 +106,13 @@ export class BandwidthEstimator {
   #add(bytes: number): void {
     const now = this.#now();
     this.#origin.add(bytes, now - this.#lastAt);
+    this.#downlink.add(bytes, now - this.#lastAt);
     this.#lastAt = now;
+  }
+
+  #endSample(): void {
+    this.#origin.endSample();
+    this.#downlink.endSample();
   }
 
   #addFirstByte(ms: number): void {

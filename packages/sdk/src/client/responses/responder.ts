@@ -62,7 +62,7 @@ export class Responder {
   constructor(parts: ResponderParts) {
     this.#parts = parts;
     this.#fileDeadlines = new FileDeadlines(parts.options, parts.environment.now());
-    this.#segmentDeadlines = new SegmentDeadlines(parts.options, parts.estimator.swarm);
+    this.#segmentDeadlines = new SegmentDeadlines(parts.options, parts.estimator);
   }
 
   /** Undefined for what the page has to fetch itself. */

@@ -102,6 +102,7 @@ export function onChunk(state: EngineState, peer: Peer, frame: ChunkFrame, wireB
   if (!requested) return strike(state, peer, "sent unrequested chunks");
   state.busyMs += state.now - Math.max(state.chunkAt, requested.at);
   state.chunkAt = state.now;
+  peer.brokePromise = false;
   if (peer.pipeline.isRunningDry) state.refill = true;
   else state.replanSoon = true;
   const { content, piece } = requested;

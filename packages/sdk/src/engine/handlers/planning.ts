@@ -11,7 +11,7 @@ import type { Wants } from "../transfer/wants.ts";
 import { checkConnectionsSoon } from "./connections.ts";
 import { abandonUnwanted, usedByOthers, yieldBackground } from "./downloads.ts";
 import { announceTimeoutAt, peersBeingDialled } from "./file-swarms.ts";
-import { isLiveCrowd } from "./segments.ts";
+import { isLiveCrowd, onSegmentFallback } from "./segments.ts";
 import { isInterestExpected } from "./sharing.ts";
 
 /*
@@ -59,8 +59,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     const fetch = newId(state);
     const { resource, first, limit, whole, isOnPeers, reason } = run;
     transfer.origin.start({ ...run, fetch, at: state.now, next: first });
-    if (transfer.wants.playing)
-      transfer.expected.fetching(transfer.geometry.piecesOf(resource).first, state.now);
+    if (transfer.wants.playing) onSegmentFallback(state, transfer, resource);
     state.effects.push({
       type: "fetch-origin",
       fetch,
@@ -210,7 +209,7 @@ function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] 
     const { content, have, suggested, fetching } = remote;
     const serving = !pipeline.snubbed && !peer.choked && peer.handle(content) !== undefined;
     // A peer that chokes us would not forward its pieces. A new one may not have unchoked us yet.
-    const isReliable = serving || now < peer.connectedAt + INTEREST_TIMEOUT_MS;
+    const isReliable = !peer.brokePromise && (serving || now < peer.connectedAt + INTEREST_TIMEOUT_MS);
     // Its origin requests count only while they make progress.
     const isFetching = isReliable && fetching !== undefined && fetching.at > now - options.backupAfterMs;
     suppliers.push({

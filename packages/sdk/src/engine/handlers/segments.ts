@@ -4,6 +4,7 @@ import type { ExpectingFrame } from "../../protocol/frames/expecting.ts";
 import type { Deadline, Want } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
+import type { ContentTransfer } from "../transfer/transfer.ts";
 
 /* Which peers get a video's segments before us, and word of those that are on their way. */
 
@@ -45,7 +46,7 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
       peer.capabilities & SEEDS_LIVE && open.meetingSwarms.some((one) => peer.meetingSwarms.has(one));
     // A peer whose player loaded the segment itself sent no `fetching`, and may still be announcing its pieces.
     const { isBroadcast, isPrivate } = transfer.geometry;
-    if (isBroadcast && (isSeeder || (isPrivate && hasAny)))
+    if (isBroadcast && ((isSeeder && !peer.brokePromise) || (isPrivate && hasAny)))
       transfer.expected.heard(first, peer.id, state.now);
   }
   drawFetchers(state, open, { first, deadline: want.deadline });
@@ -79,7 +80,8 @@ function drawFetchers(
   const { transfer, members = 0 } = open;
   if (!isLiveCrowd(state, open, members)) return;
   const draw = uploadAllowed ? random.next() : 1;
-  const maxMs = Math.min(MAX_WORD_WAIT_MS, Math.max(0, deadline.peersFirstMs ?? deadline.firstByteMs) / 2);
+  const { firstByteMs, peersFirstMs = firstByteMs, crowdMs = peersFirstMs } = deadline;
+  const maxMs = Math.min(MAX_WORD_WAIT_MS, Math.max(0, crowdMs) / 2);
   transfer.expected.awaitWord(
     first,
     now + maxMs * (1 + Math.log(draw) / Math.log(Math.min(members, VIEWERS_PER_COPY))),
@@ -96,7 +98,27 @@ export function onSegmentPiece(
   const { geometry, wants, expected } = transfer;
   if (!geometry.has(piece) || !wants.coversOrPrefetches(piece)) return;
   peer.sourceAt = state.now;
+  peer.brokePromise = false;
   expected.heard(geometry.piecesOf(geometry.resourceOf(piece)).first, peer.id, state.now);
+}
+
+/** A shorter wait says nothing about the peers: their own origin request may not have been answered yet. */
+const MIN_PROMISE_MS = second / 4;
+
+/** A segment is requested from the origin. If it has waited and no peer has any of it, their promises came to nothing. */
+export function onSegmentFallback(
+  { now, peers }: EngineState,
+  { content, geometry, wants, availability, expected }: ContentTransfer,
+  resource: number,
+): void {
+  const { first } = geometry.piecesOf(resource);
+  expected.fetching(first, now);
+  for (const { want, since, cursor } of wants.ofResource(resource)) {
+    const head = geometry.piecesIn(resource, cursor, want.end).first;
+    if (cursor > want.start || now < since + MIN_PROMISE_MS || availability.of(head) > 0) continue;
+    for (const peer of peers.values())
+      peer.brokePromise ||= expected.wasPromisedBy(first, peer.id) || peer.wants(content, head);
+  }
 }
 
 function hasLateSegment({ transfer, lateAt }: OpenContent, now: number): boolean {
@@ -128,7 +150,7 @@ export function startupEndsAt({ contents, siteGroup, options, now }: EngineState
 
 export function onExpecting(state: EngineState, peer: Peer, { handle, piece }: ExpectingFrame): void {
   const open = state.contents.get(peer.byHandle(handle).content);
-  open?.transfer.expected.heard(piece, peer.id, state.now);
+  if (!peer.brokePromise) open?.transfer.expected.heard(piece, peer.id, state.now);
 }
 
 /** Tells the neighbours, once, of each segment that is on its way to us. */

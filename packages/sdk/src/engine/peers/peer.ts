@@ -56,6 +56,9 @@ export class Peer {
   /** When it last had a video segment before us, or was connected because the tracker said that it would. */
   sourceAt: number | undefined;
 
+  /** We waited for a segment that it had promised, and nothing came. Its promises do not count until it has a piece for us. */
+  brokePromise = false;
+
   /** We have sent the peer a non-empty interest. */
   sentInterest = false;
   /** The peer downloads but does not upload, as of the last choke round. */

@@ -6,8 +6,10 @@ interface Expectation {
   at: number;
   /** We began to fetch it from the origin before we heard of it, so what others say may be our own word. */
   readonly isOurs: boolean;
-  /** The neighbours that know; undefined once all were told. */
-  informed: Set<PeerId> | undefined;
+  /** The neighbours that gave such a sign. */
+  readonly from: Set<PeerId>;
+  /** All others were told. */
+  isPassedOn: boolean;
 }
 
 /** Those of all tracks that twelve neighbours load within a few seconds. */
@@ -35,7 +37,11 @@ export class ExpectedSegments {
   heard(segment: number, from: PeerId, now: number): void {
     const known = this.#segments.get(segment) ?? this.#add(segment, false);
     known.at = now;
-    known.informed?.add(from);
+    known.from.add(from);
+  }
+
+  wasPromisedBy(segment: number, peer: PeerId): boolean {
+    return this.#segments.get(segment)?.from.has(peer) ?? false;
   }
 
   /** We request the segment from the origin. */
@@ -59,16 +65,16 @@ export class ExpectedSegments {
   *news(isWanted: (segment: number) => boolean, now: number): Iterable<[number, ReadonlySet<PeerId>]> {
     this.hasNews = false;
     for (const [segment, known] of this.#segments) {
-      const { at, informed } = known;
+      const { at, from, isPassedOn } = known;
       if (now >= at + FORGET_TIMEOUTS * this.#timeoutMs) this.#segments.delete(segment);
-      if (!informed || now >= at + this.#timeoutMs || !isWanted(segment)) continue;
-      known.informed = undefined;
-      yield [segment, informed];
+      if (isPassedOn || now >= at + this.#timeoutMs || !isWanted(segment)) continue;
+      known.isPassedOn = true;
+      yield [segment, from];
     }
   }
 
   #add(segment: number, isOurs: boolean): Expectation {
-    const expectation = { at: 0, isOurs, informed: new Set<PeerId>() };
+    const expectation = { at: 0, isOurs, from: new Set<PeerId>(), isPassedOn: false };
     dropOldest(this.#segments.set(segment, expectation), MAX_SEGMENTS);
     this.hasNews = true;
     return expectation;

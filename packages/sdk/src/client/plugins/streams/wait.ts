@@ -1,5 +1,6 @@
 import { second } from "../../../base/time.ts";
 import { abortable, within } from "../../../platform/timers.ts";
+import { bufferFloorMs } from "../../buffer-floor.ts";
 import { later, segmentBudgetMs, setupWaitMs } from "../../deadlines.ts";
 import type { PlainGet } from "../../http.ts";
 import type { Playback } from "../../playback.ts";
@@ -8,6 +9,8 @@ export type SegmentRequest = PlainGet & { readonly playback: Playback };
 
 /** However full the buffer is: hls.js gives up on a request after 10 s without a response. */
 const MAX_WAIT_MS = 5 * second;
+/** A buffer below its floor must grow, so a segment then waits for this share of its duration at most. */
+const FILLING_SHARE = 1 / 4;
 
 /** How long a segment may wait for its hashes, in all. One that playback waits for does not wait. */
 export class HashesWait {
@@ -23,7 +26,11 @@ export class HashesWait {
 
   get leftMs(): number {
     const { playback } = this.#request;
-    return Math.min(playback.dueInMs, setupWaitMs(playback), MAX_WAIT_MS) - (this.#now() - this.#since);
+    const { dueInMs, durationMs } = playback;
+    const spareMs = durationMs
+      ? Math.max(dueInMs - bufferFloorMs(playback), FILLING_SHARE * durationMs)
+      : dueInMs;
+    return Math.min(dueInMs, spareMs, setupWaitMs(playback), MAX_WAIT_MS) - (this.#now() - this.#since);
   }
 
   /** As `leftMs`, for a segment list. An LL-HLS part waits for nothing else, but needs its list each time. */
