@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { casesOf, isFull } from "#test/support/full.ts";
+import { casesOf } from "#test/support/full.ts";
 import { titleRound } from "./title-round.ts";
 
-const segments = isFull ? 20 : 8;
+/** Long enough that the first buffer, much of which each viewer takes from the origin, is the smaller part. */
+const segments = 20;
 
 test("four viewers with private contents who start together cost about as many copies as with one manifest", () => {
   for (const seed of casesOf([1, 2, 3, 4, 5, 6])) {

@@ -114,10 +114,23 @@ async function runAll(t: TestContext, commands: readonly Command[]): Promise<str
 }
 
 /** Packages a live stream until the test ends. Returns its folder. */
-export async function broadcast(t: TestContext, name: keyof typeof LIVE): Promise<string> {
+export function broadcast(t: TestContext, name: keyof typeof LIVE): Promise<string> {
+  return spawnAll(t, LIVE[name]);
+}
+
+/** 1 Mbit/s in which no piece repeats, as `a.mpd` and `master.m3u8`: a video of 80 s, or a live stream. */
+export function packageNoise(t: TestContext, isLive: boolean): Promise<string> {
+  const encoding = "-c:v libx264 -preset ultrafast -b:v 1M -maxrate 1M -bufsize 1M -g 50 -sc_threshold 0";
+  const output = `-vf scale=192:108,noise=alls=100:allf=t ${encoding} ${DASH} -use_timeline 0 -hls_playlist 1`;
+  return isLive
+    ? spawnAll(t, [liveFfmpeg(`${output} -window_size 15 a.mpd`)])
+    : runAll(t, [ffmpeg(9, `${output} a.mpd`)]);
+}
+
+async function spawnAll(t: TestContext, commands: readonly Command[]): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), "rivulet-packaged-"));
   await run("mkfifo", ["source.pipe"], { cwd });
-  const children = LIVE[name].map(([command, ...args]) => spawn(command, args, { cwd, stdio: "ignore" }));
+  const children = commands.map(([command, ...args]) => spawn(command, args, { cwd, stdio: "ignore" }));
   const exits = children.map((child) => once(child, "exit"));
   t.after(async () => {
     for (const child of children) child.kill("SIGKILL");

@@ -27,6 +27,12 @@ test("peers come first only where the origin is slow and they are not", () => {
   assert.equal(viewer(400_000).next().deadline.peersFirstMs, undefined);
 });
 
+test("an origin that keeps up with playback is not taken for a full one", () => {
+  const peersFirstMs = (originRate: number) =>
+    viewer(originRate, 1_000_000).next({ durationMs: 4000, targetMs: 30_000 }).deadline.peersFirstMs;
+  assert.deepEqual([peersFirstMs(400_000), peersFirstMs(200_000)], [undefined, 6000]);
+});
+
 test("a live viewer's first three segments ahead of playback wait for peers, but leave the origin its time", () => {
   const { next } = viewer(400_000);
   const waits = [0, 4000, 9000, 9000, 9000].map(

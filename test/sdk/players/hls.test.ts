@@ -37,7 +37,7 @@ function freshHls({ watches = true } = {}) {
 
     /** Loads a segment that begins at this time, and returns the `playback` that Rivulet received. */
     load(start: number, source: FakeSource, part?: { start: number; duration: number }) {
-      const { group, segments, ...rest } = this.request({ start }, source, part);
+      const { group, segments, durationMs, targetMs, ...rest } = this.request({ start }, source, part);
       return rest;
     }
 

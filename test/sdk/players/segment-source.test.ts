@@ -1,12 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { dueInMs, loadTimes, playedStream } from "#sdk/players/segment-source.ts";
+import { bufferTarget, dueInMs, loadTimes, playedStream } from "#sdk/players/segment-source.ts";
 import { mediaAt, withGlobals } from "../../support/players/segment-fakes.ts";
 
 test("a segment is due when playback reaches it", () => {
   assert.equal(dueInMs(mediaAt(10, [0, 30]), 30), 20_000);
   assert.equal(dueInMs(mediaAt(10.5, [8, 12]), 12), 1500);
+});
+
+test("a player's target counts in playing time, and ends at the newest live segment", () => {
+  const media = mediaAt(10, [0, 30]);
+  const vod = { duration: 4, goal: 30 };
+  assert.deepEqual(bufferTarget(media, vod), { durationMs: 4000, targetMs: 30_000 });
+  assert.deepEqual(bufferTarget({ ...media, playbackRate: 2 }, vod), { durationMs: 2000, targetMs: 15_000 });
+  assert.deepEqual(bufferTarget(media, { ...vod, live: { newestStart: 18, window: 24 } }), {
+    durationMs: 4000,
+    targetMs: 8000,
+    windowMs: 24_000,
+  });
 });
 
 test("what playback has reached or passed is due now", () => {

@@ -215,7 +215,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "live-audience",
       "low-latency",
     ],
-    "spare-full-origin": [SEGMENT_DEADLINES, "if («isOriginFull»)", "false", "event"],
+    "spare-full-origin": [SEGMENT_DEADLINES, "if («isOriginSlow && !keepsUp(aloneMs)»)", "false", "event"],
     "peers-before-full-origin": [
       "transfer/peer-plan.ts",
       "if («peersFirstMsOf(window, context.isCrowd)»)",

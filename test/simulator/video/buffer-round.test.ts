@@ -4,10 +4,14 @@ import { second } from "#sdk/base/time.ts";
 import { casesOf } from "../../support/full.ts";
 import { type BufferPlan, bufferRound, randomBufferPlan } from "./buffer-round.ts";
 
-const SEEDS = casesOf(
-  Array.from({ length: 150 }, (_, at) => at + 1),
-  8,
-);
+/** In the live round of seed 44, a peer falls silent just after the origin request was cancelled for it. */
+const SEEDS = new Set([
+  44,
+  ...casesOf(
+    Array.from({ length: 150 }, (_, at) => at + 1),
+    8,
+  ),
+]);
 
 function both(plan: BufferPlan) {
   const [shared, plain] = [bufferRound(plan, true), bufferRound(plan, false)];

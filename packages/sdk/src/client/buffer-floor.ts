@@ -6,8 +6,11 @@ const VOD_SHARE = 2 / 3;
 const MAX_VOD_FLOOR_MS = 20 * second;
 /** The same for the mean of a live buffer. The rest is all the time that a segment has to reach an audience. */
 const LIVE_SHARE = 0.62;
-/** After the start or a seek, the buffer may reach its floor this much later than from the origin alone. */
-const FILL_DELAY_MS = 7 * second;
+/**
+ * After the start or a seek, the buffer may reach its floor this much later than from a fast origin alone. A slow origin
+ * needs long to make up for a wrong estimate, so the delay shrinks with its spare bandwidth.
+ */
+const FILL_DELAY_MS = 13 * second;
 
 /** How much must still be buffered when a segment arrives; 0 for a player that states no target. */
 export function bufferFloorMs({ targetMs = 0, durationMs = 0, live }: Playback): number {
@@ -15,7 +18,8 @@ export function bufferFloorMs({ targetMs = 0, durationMs = 0, live }: Playback):
   const floorMs = live
     ? LIVE_SHARE * (targetMs + durationMs / 2) - durationMs / 2
     : Math.min(MAX_VOD_FLOOR_MS, VOD_SHARE * targetMs);
-  return floorMs > 0 ? floorMs : 0;
+  // A player may not know its target yet.
+  return Math.max(0, floorMs) || 0;
 }
 
 /**
@@ -34,8 +38,9 @@ export class BufferRamp {
     const { dueInMs, durationMs } = playback;
     const floorMs = bufferFloorMs(playback);
     if (!floorMs || !durationMs) return Number.POSITIVE_INFINITY;
-    const originGrowth = Math.max(0, durationMs / originMs - 1);
-    const growth = 1 / (1 / originGrowth + FILL_DELAY_MS / floorMs);
+    const spareShare = Math.max(0, 1 - originMs / durationMs);
+    const originFillMs = (floorMs * (1 - spareShare)) / spareShare;
+    const growth = floorMs / (originFillMs + spareShare * FILL_DELAY_MS);
     const startsOver = dueInMs < this.#dueInMs - durationMs;
     // The segment itself adds its duration.
     this.#requiredMs = startsOver ? dueInMs - durationMs : this.#requiredMs + growth * (now - this.#at);

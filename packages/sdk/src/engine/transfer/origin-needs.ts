@@ -154,6 +154,8 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       const yields = source === "peer-fetching" && requestAt > now && sources.yields(piece);
       if (!yields && (!certain || soon)) continue;
       cancellable.add(piece);
+      // Once cancelled, it has to fall back in time again.
+      wakeAt = Math.min(wakeAt, requestAt);
     } else if (stale) {
       continue;
     } else if (retryAt > now) {

@@ -68,6 +68,7 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
       if (freeSlots <= 0) break;
       const download = pieces.download(piece);
       if (!download?.open || !supplier.have.has(piece)) continue;
+      if (unrequested.isOvertaken(piece, supplier.deliveryMs(download.openBytes))) continue;
       // A piece whose sender no longer serves us is free for others.
       if (shared.has(piece) || !download.takenByAnother(supplier.peer, serving)) requestChunks(piece);
     }
@@ -194,6 +195,15 @@ class UnrequestedPieces {
       : undefined;
   }
 
+  /** True for a begun piece of a segment that the origin will send first. On a slow link its rest would delay the segment. */
+  isOvertaken(piece: number, peerMs: number): boolean {
+    const { transfer, context } = this.#input;
+    const next = transfer.wants.playing ? this.#originNext(piece) : undefined;
+    if (next === undefined) return false;
+    const originMs = transfer.origin.deliveryMs((piece + 1 - next) * transfer.geometry.length(next), context);
+    return peerMs + COVERED_MARGIN_MS > originMs;
+  }
+
   /** `at` is the piece's position in the due list. */
   #rank(one: DuePiece, at: number): number {
     const { transfer, context, due, windowed } = this.#input;
@@ -235,8 +245,8 @@ class UnrequestedPieces {
     const { transfer, context } = this.#input;
     const { geometry, origin } = transfer;
     const resource = geometry.resourceOf(piece);
-    // Prefetching would slow a segment that has fallen back, and lower the bandwidth that its player measures.
-    if (window.kind === "prefetch") return transfer.wants.playing && origin.count > 0;
+    // Prefetching would slow a segment that has fallen back or the next one, and lower the bandwidth that the player measures.
+    if (window.kind === "prefetch") return transfer.wants.playing && origin.isInUse(context.now);
     if (!context.hasOrigin) return false;
     if (origin.status(resource).retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;
