@@ -37,6 +37,23 @@ test("after a sleep, peers that answer stay connected and others are dialled aga
   assert.deepEqual(dialled(stage.input(answer)), [GONE]);
 });
 
+test("an offer that waited through a sleep blocks its peer for 3 s, and the peer is then dialled", () => {
+  const stage = new Stage();
+  stage.input(UP);
+  stage.add();
+  stage.meet(ALIVE);
+  stage.now += 25_000;
+  stage.input({ type: "woke" });
+  stage.receives(ALIVE, pong);
+  assert.equal(of(stage.input({ type: "offered", peer: GONE, content }), "accept").length, 1);
+  assert.deepEqual(
+    of(stage.wait(3000), "disconnect").map(({ peer }) => peer),
+    [GONE],
+  );
+  stage.wait(1000);
+  assert.deepEqual(dialled(stage.input({ ...answer, candidates: [{ peer: GONE, complete: true }] })), [GONE]);
+});
+
 test("without a sleep, a complete peer does not dial after a lost connection", () => {
   const stage = asleep();
   stage.wait(0);

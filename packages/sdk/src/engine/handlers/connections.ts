@@ -15,6 +15,7 @@ import { PROTOCOL_VERSION } from "../../protocol/limits.ts";
 import { Bridge } from "../peers/bridge.ts";
 import { Peer } from "../peers/peer.ts";
 import { announceAllBy, cancelRequests, type EngineState, newId, report, send } from "../state.ts";
+import { AWAKE_MS } from "../swarm/membership.ts";
 import { askFileSwarm } from "./file-swarms.ts";
 import { replaceLastPeer } from "./meeting.ts";
 import { sendProofs, shareContents } from "./sharing.ts";
@@ -187,13 +188,12 @@ function ping(state: EngineState, peer: Peer): void {
 
 /** After a sleep, live peers respond to a ping within this time, which users hardly notice. */
 const PONG_TIMEOUT_MS = 1 * second;
-/** A network may take a moment to come back. */
-const AWAKE_MS = 20 * second;
 
 /** The machine has slept. Peers that do not respond promptly are gone, and the tracker may be too. */
 export function onWoke(state: EngineState): void {
   const { now, options } = state;
   state.effects.push({ type: "check-tracker" });
+  state.membership.woke(now);
   // Browsers delay the timers of idle hidden pages by up to a minute. That must not cause an announce each time.
   if (state.peers.size === 0) return;
   state.awakeUntil = now + AWAKE_MS;

@@ -5,7 +5,15 @@ import { MAX_INTRODUCTION_BYTES } from "../../protocol/limits.ts";
 import type { Input, SignalingMessage } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { claimsIn, fromBytes, isAnswer, isOffer, REFUSE, toBytes, withClaims } from "../signals.ts";
-import { contentOfSwarm, type EngineState, type OpenContent, report, send, swarmsOf } from "../state.ts";
+import {
+  announceAllBy,
+  contentOfSwarm,
+  type EngineState,
+  type OpenContent,
+  report,
+  send,
+  swarmsOf,
+} from "../state.ts";
 import { NEWCOMER_DEGREE } from "../swarm/membership.ts";
 import { disconnect, strike } from "./connections.ts";
 import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";
@@ -23,6 +31,8 @@ import { isSource, missingSources, sourceCount } from "./sources.ts";
 export function endOverdueDials(state: EngineState): void {
   for (const id of state.membership.overdue(state.now)) {
     state.effects.push({ type: "disconnect", peer: id, reason: "silent" });
+    // The tracker has to list the peer again.
+    if (state.now < state.awakeUntil) announceAllBy(state, state.now + second);
     state.replan = true;
   }
 }

@@ -44,6 +44,11 @@ const PASSIVE_PER_ACTIVE = 6;
 
 /** The first backoff after a working connection was lost. */
 const FIRST_BACKOFF_MS = 1 * second;
+/** Offers that arrive this soon after a sleep may have waited through it. Their dials end this long after it at the latest. */
+const STALE_OFFER_MS = 1 * second;
+const STALE_DIAL_MS = 3 * second;
+/** After a sleep, a network may take this long to come back. */
+export const AWAKE_MS = 20 * second;
 
 /**
  * Peer selection: HyParView's active view and, for each content, its passive view. Keeps candidates, dials in progress,
@@ -63,6 +68,7 @@ export class Membership {
   readonly #nextBackoffMs = new Map<PeerId, number>();
   /** The tracker can relay signaling. Assumed until it reports its state. */
   #trackerUp = true;
+  #wokeAt = Number.NEGATIVE_INFINITY;
   /** Contents without a peer to dial, and when there may be one again. */
   readonly #nobodyUntil = new Map<ContentId, number>();
 
@@ -80,6 +86,11 @@ export class Membership {
   tracker(up: boolean): void {
     this.#trackerUp = up;
     this.#nobodyUntil.clear();
+  }
+
+  /** The machine has slept. A dial that fails now says nothing about its peer, so it is soon tried again. */
+  woke(now: number): void {
+    this.#wokeAt = now;
   }
 
   /** Adds candidates from the tracker or, with `via`, from that neighbour's peer exchange. */
@@ -242,8 +253,8 @@ export class Membership {
     peer: PeerId,
     { since, lost = false }: { readonly since: number; readonly lost?: boolean },
   ): void {
-    this.#dials.delete(peer);
-    this.#backoffs.add(peer, since + this.#backoffMs(peer, lost));
+    const mayBeSleep = this.#dials.delete(peer) && since < this.#wokeAt + AWAKE_MS;
+    this.#backoffs.add(peer, since + this.#backoffMs(peer, lost || mayBeSleep));
     for (const candidates of this.#candidates.values()) candidates.delete(peer);
     this.#nobodyUntil.clear();
     this.#connected.delete(peer);
@@ -267,8 +278,7 @@ export class Membership {
   /** Ends the dials that have timed out, and returns their peers. */
   overdue(now: number): PeerId[] {
     const late: PeerId[] = [];
-    for (const [peer, dial] of this.#dials)
-      if (now >= dial.since + this.#options.dialTimeoutMs) late.push(peer);
+    for (const [peer, dial] of this.#dials) if (now >= this.#timeoutAt(dial)) late.push(peer);
     for (const peer of late) this.disconnected(peer, { since: now });
     return late;
   }
@@ -276,8 +286,14 @@ export class Membership {
   /** When the next dial times out. */
   get wakeAt(): number {
     let at = Number.POSITIVE_INFINITY;
-    for (const dial of this.#dials.values()) at = Math.min(at, dial.since);
-    return at + this.#options.dialTimeoutMs;
+    for (const dial of this.#dials.values()) at = Math.min(at, this.#timeoutAt(dial));
+    return at;
+  }
+
+  #timeoutAt({ since, ours }: Dial): number {
+    const timeoutAt = since + this.#options.dialTimeoutMs;
+    const mayBeStale = since < this.#wokeAt + (ours ? 0 : STALE_OFFER_MS);
+    return mayBeStale ? Math.min(timeoutAt, this.#wokeAt + STALE_DIAL_MS) : timeoutAt;
   }
 
   /** How many slots for nearby peers are free, out of this many connections. */
