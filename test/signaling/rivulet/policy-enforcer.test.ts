@@ -91,6 +91,21 @@ test("a dry run's lone page is told when another has come, and when it has gone"
   assert.deepEqual(stage.news(first), ["0 listed of 1"]);
 });
 
+test("phones that came first are told of a desktop within a second, and only once", () => {
+  const stage = new PolicyStage();
+  const phones = [stage.joinedWithoutUploads(), stage.joinedWithoutUploads()];
+  const news = () => {
+    stage.pass(second);
+    return phones.map((phone) => stage.news(phone));
+  };
+  assert.deepEqual(news(), [[], []]);
+  const desktop = stage.joined("page");
+  assert.deepEqual(news(), [["1 listed of 3"], ["1 listed of 3"]]);
+  stage.announce(desktop);
+  stage.joined("page");
+  assert.deepEqual(news(), [[], []]);
+});
+
 test("at `minViewers` the waiting pages are sent peers; seeders and other sites do not count", () => {
   const stage = new PolicyStage({ "*": { minViewers: 3 } });
   const [page, released] = [stage.joined("page"), stage.joined("released")];

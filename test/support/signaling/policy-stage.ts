@@ -4,7 +4,7 @@ import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
 import { POLICY_STEP_MS } from "#signaling/rivulet/policy-enforcer.ts";
 import { Policies } from "#signaling/services/policy/service.ts";
 import { type Identity, identity } from "./identities.ts";
-import { messageOf, Stage } from "./stage.ts";
+import { content, messageOf, Stage } from "./stage.ts";
 
 export const SITE = "https://www.example";
 
@@ -47,6 +47,14 @@ export class PolicyStage extends Stage {
     const response = this.#inboxes.get(connection)?.pop();
     if (response?.type !== "peers") throw new Error(`The announce got ${JSON.stringify(response)}.`);
     return response;
+  }
+
+  /** A member that does not upload. */
+  joinedWithoutUploads(): Client {
+    const client = this.greeted("page");
+    this.send(client.connection, { type: "announce", content, want: 50, complete: false, free: 0 });
+    this.take(client);
+    return client;
   }
 
   listedTo(client: Client): string[] {

@@ -55,6 +55,9 @@ const FILE_SHARE = 1 / 2;
 /** Any client can claim to be a seeder, so only this many of a site group's are listed first. */
 const MAX_FIRST_SEEDERS = 2;
 
+/** This many waiting members are told of a newcomer: it accepts no more connections. */
+const MAX_WAITING = 12;
+
 /** Who is in which swarm. */
 export class Directory {
   readonly #limits: DirectoryLimits;
@@ -135,7 +138,10 @@ export class Directory {
     }
     if (!known || hasNews(known, member)) this.#publish(content, member, now);
     this.#groupByAddress(swarm, member, now);
-    return { outcome: "listed", ...this.#list(swarm, swarm.get(peer) ?? member, now) };
+    const placed = swarm.get(peer) ?? member;
+    const listing = this.#list(swarm, placed, now);
+    this.#wake(swarm, placed, known);
+    return { outcome: "listed", ...listing };
   }
 
   /** The announcer's placement from now on, which is applied to the swarms that it is in. */
@@ -201,7 +207,7 @@ export class Directory {
     const part = swarm.within(member);
     const seeders = firstSeeders(part, member);
     const chosen = member.told === "open" ? this.#peersFor(part, member, { seeders, now }) : [];
-    if (member.told === "open" && member.want) part.waiting = chosen.length === 0 ? member.peer : undefined;
+    if (member.told === "open" && member.want) noteWaiting(part.waiting, member, chosen);
     // Pages dial near peers first. Within a site group that is for connections with its first seeders.
     const near = (other: Member) =>
       siteGroup === undefined ? isNear(other, member) : seeders.includes(other) || seeders.includes(member);
@@ -324,14 +330,18 @@ export class Directory {
     this.#wake(swarm, member, known);
   }
 
-  /** Members of two processes may each be listed nobody before they are replicated, and a waiting page announces only once. */
-  #wake(swarm: Swarm, remote: Member, before: Member | undefined): void {
-    const { waiting: peer } = swarm.within(remote);
-    const waiting = peer && swarm.get(peer);
-    if (!waiting || !isCandidate(swarm, remote, waiting)) return;
-    if (before && isCandidate(swarm, before, waiting)) return;
-    waiting.told = undefined;
-    this.onOutdated(waiting.peer);
+  /**
+   * Tells waiting members of a new peer that will not dial them: they do not upload and are listed to nobody, or it is
+   * connected to another process. A waiting page announces only once a minute.
+   */
+  #wake(swarm: Swarm, member: Member, before: Member | undefined): void {
+    for (const peer of swarm.within(member).waiting) {
+      const waiting = swarm.get(peer);
+      if (!waiting || (member.home === undefined && waiting.free !== 0)) continue;
+      if (!isCandidate(swarm, member, waiting) || (before && isCandidate(swarm, before, waiting))) continue;
+      waiting.told = undefined;
+      this.onOutdated(peer);
+    }
   }
 
   goneElsewhere(home: ProcessId, content: ContentId, peer: string): void {
@@ -353,4 +363,11 @@ function firstSeeders({ seeders }: Swarm, asker: Member): Member[] {
     .filter((seeder) => seeder === asker || seeder.free !== 0)
     .sort((a, b) => Number(b.isSuperPeer) - Number(a.isSuperPeer) || a.since - b.since)
     .slice(0, MAX_FIRST_SEEDERS);
+}
+
+function noteWaiting(waiting: Set<PeerId>, member: Member, listed: readonly Member[]): void {
+  for (const { peer } of [member, ...listed]) waiting.delete(peer);
+  if (listed.length === 0) waiting.add(member.peer);
+  const [oldest] = waiting;
+  if (oldest && waiting.size > MAX_WAITING) waiting.delete(oldest);
 }

@@ -69,8 +69,8 @@ export class Swarm {
   readonly #part: { readonly whole: Swarm; readonly seeders: Set<Member> } | undefined;
   readonly addresses = new AddressCensus();
   readonly sample = new ReplicatedSample();
-  /** The member here that last asked for peers, if it got none. */
-  waiting: PeerId | undefined;
+  /** The members here that last asked for peers and got none, and that nobody has been told of since. */
+  readonly waiting = new Set<PeerId>();
   #localSize = 0;
 
   constructor(openedBy: string, whole?: Swarm) {
@@ -188,6 +188,7 @@ export class Swarm {
     const member = this.#members.get(peer);
     if (!member) return false;
     this.#members.delete(peer);
+    this.waiting.delete(peer);
     this.#count(member, -1);
     const part = this.within(member);
     if (part !== this) {
