@@ -1,4 +1,5 @@
 // Bundles Rivulet for browsers.
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { transform } from "@swc/core";
 import { build } from "esbuild";
@@ -19,6 +20,29 @@ const simplePeerStandIns = {
         ? { path: join(root, "packages/sdk/src/platform/webrtc/stand-ins", `${path}.cts`) }
         : undefined,
     ),
+};
+
+/** Media tracks, Node's stream interface, and the polling of stats that platform/webrtc/simple-peer.ts replaces. */
+const NOT_FOR_DATA = [
+  ...["addTransceiver", "addStream", "addTrack", "replaceTrack", "removeTrack", "removeStream"],
+  ...["_requestMissingTransceivers", "_onTrack", "_write", "_onFinish", "getStats", "_maybeReady"],
+];
+
+/** Empties the methods of simple-peer that a data channel never needs. A minifier keeps all methods of a class. */
+export const simplePeerForData = {
+  name: "simple-peer-for-data",
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /simple-peer[\\/]index\.js$/ }, async ({ path }) => {
+      let contents = await readFile(path, "utf8");
+      for (const name of NOT_FOR_DATA) {
+        const method = new RegExp(`^  ${name} \\(.*?^  }$`, "ms");
+        if (!method.test(contents))
+          throw new Error(`simple-peer has no method ${name}: update NOT_FOR_DATA.`);
+        contents = contents.replace(method, (found) => `  ${name} () {${found.replace(/[^\n]/g, "")}}`);
+      }
+      // Its `debug` is a stand-in that prints nothing.
+      return { contents: contents.replace(/^ +this\._debug\(.*\)$/gm, "") };
+    }),
 };
 
 /** What every bundle for browsers shares; spread it into esbuild's options. */

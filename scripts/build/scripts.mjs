@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { root } from "../root.mjs";
-import { bundleSmall } from "./browser.mjs";
+import { bundleSmall, simplePeerForData } from "./browser.mjs";
 import { onlyPlugins, pluginScripts, waitingScripts } from "./plugins.mjs";
 
 const SDK = "packages/sdk/src";
@@ -47,6 +47,7 @@ const core = (name, needs) =>
     "site/core-script.ts",
     without(/\/(extensions\/index|engine-worker\/bundled|page-quality)\.ts$/),
     onlyPlugins(needs),
+    simplePeerForData,
   );
 
 export async function buildScripts(outDir) {
@@ -59,6 +60,7 @@ export async function buildScripts(outDir) {
       core("core", []),
       core("core-video", ["player"]),
       esm("worker", "site/worker-script.ts"),
+      esm("stored", "site/stored-script.ts"),
       ...pluginScripts(),
     ]),
     write([esm("beacon", "site/beacon-script.ts"), ...waitingScripts()]),
@@ -76,12 +78,12 @@ export async function buildScripts(outDir) {
     ]),
   ]);
   const whole = await writeSmall(outDir, {
-    ...esm("engine", "site/whole-script.ts", without(/\/extensions\/index\.ts$/)),
+    ...esm("engine", "site/whole-script.ts", without(/\/extensions\/index\.ts$/), simplePeerForData),
     define: { BUILT_HASHES: JSON.stringify(hashesOf(late)) },
   });
   const hashes = hashesOf([whole, ...early]);
   const built = {
-    query: `?${sha256(JSON.stringify(hashes), "hex").slice(0, 12)}`,
+    query: `?${sha256(JSON.stringify(hashes), "hex").slice(0, 8)}`,
     hashes,
     waiting: Object.keys(hashes).filter((name) => name.startsWith("waiting-")),
   };

@@ -21,6 +21,7 @@ const BUDGETS = {
   "plugins-manifest": 7_700,
   engine: 160_000,
   sw: 19_000,
+  stored: 3_500,
   videojs: 4_500,
   native: 6_200,
   chain: 8_000,

@@ -172,8 +172,8 @@ test("a page that wakes requests the engine worker and the plugins before the co
 
 const LONG_VIDEO = { "1.ts": SIZE, "2.ts": 12 * MIB, "3.ts": 12 * MIB - SIZE, "4.ts": SIZE };
 
-fullTest("segments beyond the memory's limit are held on disk for the second viewer", async (t) => {
-  const { stage, visit } = await openSite(t, { sizes: LONG_VIDEO, cacheControl: "no-store" });
+fullTest("segments beyond the memory's limit are seeded from the HTTP cache", async (t) => {
+  const { stage, visit } = await openSite(t, { sizes: LONG_VIDEO });
   const first = await visit();
   await play(first, Object.keys(LONG_VIDEO));
   assert.equal(await hasWoken(first), false);

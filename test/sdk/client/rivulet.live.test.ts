@@ -160,10 +160,7 @@ test("a live stream is kept in memory only: what the page may keep for its next 
     environment: { store },
   });
   assert.deepEqual(await bytesIn(await rivulet.fetch("/0.ts", NOW)), segment(0));
-  assert.deepEqual(stores, [
-    { kind: "indexeddb", puts: 0, closed: false },
-    { kind: "memory", puts: 2, closed: false },
-  ]);
+  assert.deepEqual(stores, [{ kind: "indexeddb", puts: 0, closed: false }]);
   await rivulet.destroy();
   assert.ok(
     stores.every(({ closed }) => closed),

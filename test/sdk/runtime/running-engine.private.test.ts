@@ -26,7 +26,8 @@ async function started(t: TestContext, store: MemoryStore) {
     platform: { now: () => 0, random: seededRandom(1), randomBytes: () => assert.fail() },
     transport: { connect: () => assert.fail() },
     store: Promise.resolve(store),
-    openLiveStore: () => assert.fail("not the configured store"),
+    hasDisk: true,
+    memoryBytes: MIB,
     hasher: sha256,
     maxHeldBytes: MIB,
   };
@@ -60,14 +61,13 @@ test("a segment that an earlier visit stored is delivered without an origin requ
   assert.deepEqual(await content.pieces.read(0), BYTES);
 });
 
-test("a segment that is added again counts as stored, even before its first copy is written", async (t) => {
+test("a segment that is added again counts as stored, although the disk does not have it", async (t) => {
   const store = new MemoryStore({ quotaBytes: MIB });
   const { content, add } = await started(t, store);
-  content.unsaved.pageWaits(() => true);
   assert.ok(await content.adopt(add(), BYTES.slice()));
   add();
   await settled();
-  assert.ok(content.unsaved.pieces.has(0) && content.has(1));
+  assert.deepEqual([store.pieces.size, content.has(1)], [0, true]);
   assert.deepEqual(await content.pieces.read(1), BYTES);
 });
 

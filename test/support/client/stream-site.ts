@@ -22,6 +22,7 @@ export interface TestSegment {
   readonly offset?: number;
   readonly partMs?: number;
   readonly live?: boolean;
+  readonly windowMs?: number;
   readonly group?: string;
 }
 
@@ -34,8 +35,9 @@ const encode = (text: string) => new TextEncoder().encode(text);
 export async function openStreamSite(
   t: TestContext,
   service?: Partial<SignalingOptions> | ((origin: string) => Partial<SignalingOptions>),
+  originOptions?: Parameters<typeof openSite>[2],
 ) {
-  const site = await openSite(t);
+  const site = await openSite(t, {}, originOptions);
   const { url, files, log } = site.origin;
   const { logger, lines: warnings } = keptLog();
   const given = typeof service === "function" ? service(url) : service;

@@ -27,6 +27,7 @@ type Engine = Pick<
   | "catalogue"
   | "fetchListed"
   | "adopt"
+  | "keep"
   | "unsaved"
   | "used"
   | "measured"
@@ -49,6 +50,7 @@ export class FakeEngine implements Engine {
   readonly asked: (readonly [url: string, range: string | null])[] = [];
   readonly inits: RivuletRequestInit[] = [];
   readonly adopted: (readonly [url: string, offset: number, bytes: Uint8Array])[] = [];
+  readonly kept: (readonly [url: string, bytes: Uint8Array])[] = [];
   readonly usedParts: (readonly [url: string, start: number, end: number, from: string | undefined])[] = [];
   readonly wishes = new Map<object, Wishes>();
   readonly emitter = new Emitter<RivuletEvents>();
@@ -165,6 +167,10 @@ export class FakeEngine implements Engine {
   async adopt(url: string, bytes: Uint8Array, offset = 0): Promise<number> {
     this.adopted.push([url, offset, bytes]);
     return bytes.byteLength;
+  }
+
+  async keep(url: string, bytes: Uint8Array): Promise<void> {
+    this.kept.push([url, bytes]);
   }
 
   unsaved(): ReturnType<Rivulet["unsaved"]> {

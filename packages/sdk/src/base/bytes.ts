@@ -1,10 +1,6 @@
-const HEX = /* @__PURE__ */ Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
-
 export function toHex(bytes: Uint8Array): string {
   // Joined, because a string built with `+=` is kept as a rope, at ten times the size.
-  const digits: string[] = [];
-  for (const byte of bytes) digits.push(HEX[byte] as string);
-  return digits.join("");
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /** Reads an even number of hex digits, without checks: ids were checked when they were parsed. */

@@ -14,12 +14,10 @@ export class Emitter<Events extends object> {
 
   /** Adds a listener. Returns a function that removes it. */
   on<Name extends keyof Events>(name: Name, listener: (event: Events[Name]) => void): () => void {
-    let listeners = this.#listeners.get(name);
-    if (!listeners) {
-      listeners = new Set();
-      this.#listeners.set(name, listeners);
-    }
-    listeners.add(listener as (event: never) => void);
+    this.#listeners.set(
+      name,
+      (this.#listeners.get(name) ?? new Set()).add(listener as (event: never) => void),
+    );
     return () => this.off(name, listener);
   }
 
@@ -29,13 +27,11 @@ export class Emitter<Events extends object> {
 
   /** True when the event has listeners: without any, a caller need not build it. */
   has(name: keyof Events): boolean {
-    return (this.#listeners.get(name)?.size ?? 0) > 0;
+    return Boolean(this.#listeners.get(name)?.size);
   }
 
   emit<Name extends keyof Events>(name: Name, event: Events[Name]): void {
-    const listeners = this.#listeners.get(name);
-    if (!listeners) return;
-    for (const listener of [...listeners]) {
+    for (const listener of [...(this.#listeners.get(name) ?? [])]) {
       try {
         (listener as (event: Events[Name]) => void)(event);
       } catch (error) {

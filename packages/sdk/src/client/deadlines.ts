@@ -122,6 +122,13 @@ export function later(playback: Playback, ms: number): Playback {
   return { ...playback, dueInMs: Math.max(0, playback.dueInMs - ms) };
 }
 
+const USUAL_WINDOW_MS = 30 * second;
+
+/** How long a live segment is of use to other viewers. */
+export function liveWindowMs({ windowMs }: Playback): number {
+  return windowMs || USUAL_WINDOW_MS;
+}
+
 // Startup
 
 /** The share of the time until playback needs a segment that it may wait for a script or a manifest. */

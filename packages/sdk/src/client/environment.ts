@@ -4,6 +4,7 @@ import { browserConditions, type ConditionPolicy, type Conditions } from "../pla
 import { type Identity, mathRandom, randomBytes, webCryptoSha256 } from "../platform/crypto.ts";
 import { FetchOrigin } from "../platform/origin/origin.ts";
 import type { Origin } from "../platform/origin/port.ts";
+import { openSegmentIndex, type SegmentIndex } from "../platform/store/segment-index.ts";
 import { TrackerClient, type TrackerClientOptions } from "../platform/tracker/client.ts";
 import { reuseSocket } from "../platform/tracker/connection.ts";
 import { assignedIceServers } from "../platform/tracker/ice-servers.ts";
@@ -46,6 +47,10 @@ export interface Environment {
   readonly bandwidthHistory?: BandwidthHistory | undefined;
   readonly prefetchSite?: PrefetchSite | undefined;
   readonly storage?: PageStorage | undefined;
+  /** Undefined: segments are not indexed for the next page. */
+  readonly segmentIndex?: SegmentIndex | undefined;
+  /** Which of the origin's responses the HTTP cache keeps. Undefined: there is none. */
+  readonly httpCache?: "whole" | "ranges" | undefined;
   /** In place of the browser's probe. */
   readonly probeNat?: typeof probeNat | undefined;
   /** Undefined: those that were imported with this code. */
@@ -92,6 +97,8 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     unreached: storedUnreachable,
     bandwidthHistory: browserBandwidthHistory,
     storage: pageStorage,
+    segmentIndex: openSegmentIndex(),
+    httpCache: globalThis.navigator && "userAgentData" in navigator ? "ranges" : "whole",
     worker: (url) => (url ? startWorker(url) : undefined),
     quality: (sizeOf, onChange) => pageQuality()?.reader(sizeOf, onChange),
     conditions: (policy) => browserConditions(policy),

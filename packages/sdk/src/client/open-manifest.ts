@@ -199,9 +199,14 @@ export class OpenManifest {
 
   /** Counts and seeds a segment from the origin. Resolves when it is verified, with false if it is not listed. */
   async keep(segment: LoadedSegment): Promise<boolean> {
-    const { url, bytes, offset = 0, isCounted } = segment;
+    const { url, bytes, offset = 0, isCounted, hashed } = segment;
     const resource = this.manifest.findMedia(url);
     if (resource === undefined) return false;
+    if (bytes.byteLength === 0) {
+      const isWhole = hashed?.sizeBytes === this.manifest.resource(resource).sizeBytes;
+      if (isWhole) this.engine.keepSegment(resource, { url, range: null });
+      return true;
+    }
     const range = segment.offset === undefined ? null : `bytes=${offset}-${offset + bytes.byteLength - 1}`;
     this.live?.served(resource, range);
     if (!isCounted) {

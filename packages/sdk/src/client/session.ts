@@ -174,7 +174,8 @@ export class Session implements PluginSession {
   /** See `Rivulet.keep`. */
   async keep(segment: LoadedSegment): Promise<void> {
     this.#played(segment.playback?.playlist);
-    if (segment.timing) this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
+    if (segment.timing && !segment.hashed)
+      this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
     const loading = this.#plugins.load("player");
     // A player's segments must not pile up behind a script that never loads. Counted ones come one at a time.
     if (loading) await (segment.isCounted ? loading : within(manifestTimeoutMs(this.parts.options), loading));

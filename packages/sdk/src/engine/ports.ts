@@ -90,8 +90,8 @@ export interface TrackerEvents {
 
 /** Verified pieces, keyed by SHA-256, so that a new deployment reuses unchanged ones. */
 export interface PieceStore {
-  /** Which of these hashes (lower-case hex) are stored. */
-  present(hashes: readonly string[]): Promise<ReadonlySet<string>>;
+  /** Which of these hashes (lower-case hex) are stored. `mayBeOutdated`: what other tabs have stored may be left out. */
+  present(hashes: readonly string[], mayBeOutdated?: boolean): Promise<ReadonlySet<string>>;
   /** The bytes, or undefined when they are gone. The caller must not change them. */
   get(hash: string): Promise<Uint8Array | undefined>;
   /**

@@ -42,7 +42,7 @@ interface Deferred {
 
 /** A promise that is settled from outside. */
 export function deferred(): Deferred {
-  let settle = (): void => undefined;
+  let settle!: () => void;
   const promise = new Promise<void>((resolve) => {
     settle = resolve;
   });

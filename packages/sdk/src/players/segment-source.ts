@@ -72,6 +72,9 @@ function playingMs({ playbackRate }: Pick<PlayingMedia, "playbackRate">, seconds
   return (seconds * second) / Math.max(1, Math.abs(playbackRate));
 }
 
+/** A short playlist must not end a page's part in the swarm between two of its requests, s. */
+const MIN_WINDOW = 10;
+
 /** A segment and its player's buffer, s. */
 interface Buffering {
   readonly duration: number;
@@ -88,7 +91,7 @@ export function bufferTarget(
   return {
     durationMs: playingMs(media, duration),
     targetMs: playingMs(media, live ? Math.min(goal, live.newestStart - media.currentTime) : goal),
-    ...(live && { windowMs: live.window * second }),
+    ...(live && { windowMs: Math.max(MIN_WINDOW, live.window) * second }),
   };
 }
 

@@ -74,6 +74,7 @@ export interface VhsSegment {
   readonly timeline: number;
   readonly playlist: {
     readonly endList?: boolean;
+    readonly targetDuration?: number;
     readonly segments?: readonly {
       readonly resolvedUri: string;
       readonly byterange?: { readonly offset: number | bigint; readonly length: number | bigint };

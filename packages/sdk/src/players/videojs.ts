@@ -134,11 +134,12 @@ function placeOf({ playlist, mediaIndex, part, timeline }: VhsSegment, isMain: b
 }
 
 function targetOf(tech: VideojsTech, segment: VhsSegment, goal: number): PlayedStream {
-  const { playlist, mediaIndex, startOfSegment, duration, part } = segment;
+  const { playlist, mediaIndex, startOfSegment, duration } = segment;
+  const segmentDuration = playlist.targetDuration ?? duration;
   const count = playlist.segments?.length ?? 0;
   const live = !playlist.endList && {
     newestStart: startOfSegment + (count - 1 - mediaIndex) * duration,
-    window: part ? 0 : count * duration,
+    window: count * segmentDuration,
   };
   return bufferTarget(tech.el(), { duration, goal, live });
 }

@@ -3,7 +3,9 @@ import { type Bitfield, emptyBitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import type { Engine, PeerReport } from "../engine/engine.ts";
 import type { Input } from "../engine/io.ts";
+import type { CachedRequest } from "../platform/store/segment-index.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
+import type { StoredSegments } from "./stored-segments.ts";
 import type { SaveQueue, VerifiedPieces } from "./verified-pieces.ts";
 
 /** One content of a `RunningEngine`. Piece numbers are those of this content. */
@@ -22,6 +24,11 @@ export interface RunningContent {
    * Takes ownership of the bytes, and imports them; true if they are the piece and it was new. Applies backpressure.
    */
   adopt(piece: number, bytes: Uint8Array): Promise<boolean>;
+  /**
+   * Keeps a video segment beyond the memory cache. With `cachedAs` the HTTP cache has it, and it is offered to peers from there.
+   * Otherwise its pieces are stored as one record, if the engine has them all.
+   */
+  keepSegment(resource: number, cachedAs?: CachedRequest): void;
   /** Leaves the swarm. The store keeps the pieces. */
   close(): void;
 }
@@ -30,6 +37,7 @@ interface LocalContentParts {
   readonly content: ContentId;
   readonly geometry: Geometry;
   readonly pieces: VerifiedPieces;
+  readonly segments: StoredSegments;
   /** The pieces that an earlier visit stored. */
   readonly stored: readonly number[];
   readonly engine: Pick<Engine, "have" | "copies">;
@@ -42,7 +50,7 @@ interface LocalContentParts {
 export type LocalContent = ReturnType<typeof localContent>;
 
 export function localContent(parts: LocalContentParts) {
-  const { content, geometry, pieces, stored, engine, input, onClose } = parts;
+  const { content, geometry, pieces, segments, stored, engine, input, onClose } = parts;
   const has = (piece: number) => engine.have(content)?.has(piece) ?? false;
 
   // Browsers clear storage as a whole. Detected one by one, each lost piece would cost an origin request.
@@ -77,6 +85,13 @@ export function localContent(parts: LocalContentParts) {
       if (!has(piece)) return false;
       await pieces.unsaved.room();
       return true;
+    },
+    keepSegment(resource: number, cachedAs?: CachedRequest): void {
+      if (!geometry.hasResource(resource)) return;
+      if (!cachedAs)
+        return void segments.save(resource, (piece) => pieces.read(piece)).catch(() => undefined);
+      segments.addCached(resource, cachedAs);
+      for (const piece of piecesIn(geometry.piecesOf(resource))) input({ type: "found", content, piece });
     },
     close(): void {
       input({ type: "content-removed", content });

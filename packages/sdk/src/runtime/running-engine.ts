@@ -1,3 +1,4 @@
+import { ByteCache } from "../base/byte-cache.ts";
 import type { ContentId, PeerId } from "../base/ids.ts";
 import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
@@ -6,12 +7,15 @@ import type { Input, WantId } from "../engine/io.ts";
 import type { EngineOptions } from "../engine/options.ts";
 import type { Hasher, PieceStore, Transport } from "../engine/ports.ts";
 import { hasGzip } from "../platform/gzip.ts";
+import { HttpCacheReader } from "../platform/origin/http-cache-reader.ts";
 import type { PeerPlatform } from "../platform/peer-platform.ts";
+import { MemoryStore } from "../platform/store/memory.ts";
 import { syncSha256 } from "../platform/sync-sha256.ts";
 import { within } from "../platform/timers.ts";
 import { type AfterPage, EngineRunner, type PageEffect, performBesideEngine } from "./engine-runner.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import { type LocalContent, localContent, type RunningContent } from "./running-content.ts";
+import { type SegmentReads, StoredSegments } from "./stored-segments.ts";
 import { VerifiedPieces } from "./verified-pieces.ts";
 
 /**
@@ -54,8 +58,10 @@ export interface LocalEngineParts {
   readonly platform: Pick<PeerPlatform, "now" | "random" | "randomBytes">;
   readonly transport: Transport;
   readonly store: Promise<PieceStore>;
-  /** Live streams stay in memory: their old segments are never requested again. */
-  readonly openLiveStore: () => Promise<PieceStore>;
+  /** False where `store` keeps nothing on disk. */
+  readonly hasDisk: boolean;
+  /** The option of that name. */
+  readonly memoryBytes: number;
   readonly hasher: Hasher;
   /** See `VerifiedPieces`. */
   readonly maxHeldBytes: number;
@@ -75,7 +81,12 @@ export class LocalEngine implements RunningEngine {
   readonly #listener: EngineListener;
   readonly #engine: Engine;
   readonly #runner: EngineRunner;
-  #liveStore: Promise<PieceStore> | undefined;
+  /** Live streams stay in memory: their old segments are never requested again. */
+  readonly #liveStore: PieceStore;
+  /** The latest pieces of segments that are stored whole. */
+  readonly #recentStore: PieceStore;
+  readonly #segmentReads: SegmentReads;
+  readonly #httpCache = new HttpCacheReader();
 
   constructor(parts: LocalEngineParts, settings: EngineSettings, listener: EngineListener) {
     const { transport } = parts;
@@ -83,6 +94,9 @@ export class LocalEngine implements RunningEngine {
     const { input } = this;
     this.#parts = parts;
     this.#listener = listener;
+    this.#liveStore = new MemoryStore({ quotaBytes: parts.memoryBytes });
+    this.#recentStore = new MemoryStore({ quotaBytes: parts.memoryBytes / 2 });
+    this.#segmentReads = new ByteCache(parts.memoryBytes / 4);
     this.#engine = new Engine({
       ...settings,
       options: { gzip: hasGzip(), ...settings.options },
@@ -108,16 +122,27 @@ export class LocalEngine implements RunningEngine {
   };
 
   async load(content: ContentId, geometry: Geometry): Promise<LocalContent> {
-    let { store, hasher, maxHeldBytes } = this.#parts;
-    if (geometry.isBroadcast) {
-      this.#liveStore ??= this.#parts.openLiveStore();
-      [store, maxHeldBytes] = [this.#liveStore, 0];
-    }
-    const pieces = new VerifiedPieces({ geometry, store: await store, hasher, maxHeldBytes });
+    const { store, hasDisk, hasher, maxHeldBytes } = this.#parts;
+    const { isBroadcast, isPrivate } = geometry;
+    const disk = hasDisk && isPrivate && !isBroadcast ? await store : undefined;
+    const memory = isBroadcast ? this.#liveStore : disk && this.#recentStore;
+    const segments = new StoredSegments({
+      geometry,
+      disk,
+      httpCache: this.#httpCache,
+      reads: this.#segmentReads,
+    });
+    const pieces = new VerifiedPieces({
+      geometry,
+      segments,
+      hasher,
+      ...(memory ? { store: memory } : { store: await store, maxHeldBytes }),
+    });
     const loaded = localContent({
       content,
       geometry,
       pieces,
+      segments,
       // The engine asks for those of a private content as it grows.
       stored: geometry.isGrowing ? [] : await pieces.stored(),
       engine: this.#engine,
@@ -149,6 +174,6 @@ export class LocalEngine implements RunningEngine {
     this.#runner.stop();
     this.connections.leave();
     await within(LAST_WRITES_MS, this.flush());
-    for (const store of [this.#parts.store, this.#liveStore]) await (await store)?.close();
+    for (const store of [await this.#parts.store, this.#liveStore, this.#recentStore]) await store.close();
   }
 }

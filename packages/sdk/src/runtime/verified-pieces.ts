@@ -6,6 +6,7 @@ import { matchesPiece } from "../content/piece-hash.ts";
 import type { Hasher, PieceStore } from "../engine/ports.ts";
 import type { Payload } from "../protocol/payload.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
+import type { StoredSegments } from "./stored-segments.ts";
 
 /** Up to this many bytes are also kept as received from the network, so that the page gets them without a copy. */
 const MAX_RECEIVED_BYTES = 16 * MIB;
@@ -21,6 +22,7 @@ export class VerifiedPieces {
   onLost: ((piece: number) => Promise<void>) | undefined;
   readonly #geometry: Geometry;
   readonly #store: PieceStore;
+  readonly #segments: StoredSegments | undefined;
   readonly #hasher: Hasher;
   /** Pieces whose bytes in the store were hashed since this page began. */
   readonly #verified = new Set<number>();
@@ -31,12 +33,15 @@ export class VerifiedPieces {
   constructor(parts: {
     readonly geometry: Geometry;
     readonly store: PieceStore;
+    /** Where pieces are that the store does not have. */
+    readonly segments?: StoredSegments;
     readonly hasher: Hasher;
     /** How many bytes may stay unwritten while a busy page is loading. Default: 0. */
     readonly maxHeldBytes?: number;
   }) {
     this.#geometry = parts.geometry;
     this.#store = parts.store;
+    this.#segments = parts.segments;
     this.#hasher = parts.hasher;
     this.unsaved = new SaveQueue(parts.store, parts.maxHeldBytes ?? 0);
   }
@@ -53,16 +58,24 @@ export class VerifiedPieces {
       const bytes = unsaved.get(name);
       if (bytes) this.keep(first + at, bytes);
     }
-    const present = await this.#store.present(names);
-    return pieces.filter((_, at) => present.has(names[at] as string) || unsaved.has(names[at] as string));
+    const present = await this.#present(pieces);
+    return pieces.filter((_, at) => present[at] || unsaved.has(names[at] as string));
   }
 
   /** Those of these pieces that the store no longer has. */
   async missing(pieces: readonly number[]): Promise<number[]> {
     const saved = pieces.filter((piece) => !this.unsaved.pieces.has(piece));
-    const names = saved.map((piece) => this.#nameOf(piece));
-    const present = await this.#store.present(names).catch(() => new Set(names));
-    return saved.filter((_, at) => !present.has(names[at] as string));
+    const present = await this.#present(saved).catch(() => undefined);
+    return saved.filter((_, at) => present?.[at] === false);
+  }
+
+  async #present(pieces: readonly number[]): Promise<boolean[]> {
+    const names = pieces.map((piece) => this.#nameOf(piece));
+    const [stored, inSegments] = await Promise.all([
+      this.#store.present(names),
+      this.#segments?.present(pieces, names),
+    ]);
+    return names.map((name, at) => stored.has(name) || inSegments?.[at] === true);
   }
 
   /** Joins the parts of a piece; undefined if they do not match the manifest's hash. */
@@ -95,16 +108,17 @@ export class VerifiedPieces {
     if (unsaved) return unsaved.bytes;
     if (!this.#geometry.has(piece)) return undefined;
     const name = this.#nameOf(piece);
-    const bytes = await this.#store.get(name).catch(() => undefined);
-    if (!bytes) return undefined;
-    if (this.#verified.has(piece)) return bytes;
+    const stored = await this.#store.get(name).catch(() => undefined);
+    if (stored && this.#verified.has(piece)) return stored;
+    // The HTTP cache may have another version at any time, so these are hashed at each read.
+    const bytes = stored ?? (await this.#segments?.read(piece, name).catch(() => undefined));
     // It may have been evicted meanwhile.
-    if (!this.#geometry.has(piece)) return undefined;
+    if (!bytes || !this.#geometry.has(piece)) return undefined;
     if (!(await matchesPiece(bytes, { geometry: this.#geometry, piece }, this.#hasher))) {
-      await this.#store.delete(name).catch(() => undefined);
+      await (stored ? this.#store.delete(name) : this.#segments?.delete(piece, name))?.catch(() => undefined);
       return undefined;
     }
-    this.#verified.add(piece);
+    if (stored) this.#verified.add(piece);
     return bytes;
   }
 

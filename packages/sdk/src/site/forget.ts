@@ -2,6 +2,7 @@ import { attempt } from "../base/attempt.ts";
 import { second } from "../base/time.ts";
 import { takeEarlierLoads } from "../client/earlier-loads.ts";
 import { pageStorage, STORED_ENTRIES } from "../client/page-storage.ts";
+import { SEGMENT_INDEX } from "../platform/store/indexeddb-records.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { callServiceWorker } from "./service-worker-call.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
@@ -26,5 +27,6 @@ export async function forget(): Promise<void> {
   for (const entry of STORED_ENTRIES) pageStorage.write(entry, undefined);
   takeEarlierLoads();
   // Where storage is forbidden there is nothing to remove.
+  attempt(() => indexedDB.deleteDatabase(SEGMENT_INDEX));
   await clearAll().catch(() => undefined);
 }

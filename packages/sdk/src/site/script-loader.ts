@@ -16,13 +16,14 @@ interface Modules extends Extensions, Record<`plugins-${PluginNeed}`, typeof imp
   readonly "core-video": Modules["core"];
   readonly worker: typeof import("./worker-script.ts");
   readonly beacon: typeof import("./beacon-script.ts");
+  readonly stored: typeof import("./stored-script.ts");
   readonly native: typeof import("./native-hls/index.ts");
   readonly panel: typeof import("./panel/index.ts");
   readonly [waiting: `waiting-${string}`]: { readonly start: StartWaiting };
 }
 
 /** Those that `rivulet-engine.js` contains too. */
-const PART = /^(site|core|worker|plugins|beacon)/;
+const PART = /^(site|core|worker|plugins|beacon|stored)/;
 
 export interface BuiltScripts {
   /** For each script's URL. It changes with their contents, so that no cache mixes two releases. */

@@ -31,6 +31,8 @@ export interface TabEnvironment extends Pick<SharedRivulet, "stats" | "measure" 
   wake(): void;
   /** Settles when a request has waited long enough for `join`. False: it must not wait for the engine either. */
   waitFor(url: string, segment: RivuletRequestInit): Promise<boolean>;
+  /** The response for a segment that an earlier page has stored, while no engine runs. */
+  readonly stored?: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
   /** Holds a segment for an engine that does not run yet. */
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void;
   close(): void;
@@ -103,6 +105,8 @@ export class SharedRivulet {
     signal?.throwIfAborted();
     const isSegment = init && playback && !playback.bytes && !request && url.startsWith("http");
     const mayWait = await abortable(environment.waitFor(url, isSegment ? init : {}), signal ?? undefined);
+    const stored = isSegment && !this.#running && (await environment.stored?.(url, init));
+    if (stored) return stored;
     if (this.#joined) return this.#joined.fetch(request ?? url, init, { since, mayWait, send, keeper: this });
     return isSegment
       ? ((init as SegmentInit).fallback ?? fetchAndCopy)(marked(url), init, (bytes, details) =>

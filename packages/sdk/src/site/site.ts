@@ -44,7 +44,7 @@ export class Site {
     this.controlled = (this.#servesAtOnce && this.#serviceWorker?.controlled) || served;
     if (current) this.#servePage(current, served);
     if (visit.siteOptions.panel) togglePanel(visit, false).catch(warnInConsole);
-    visit.onHeld = () => void seedHeld(visit, this.page.role);
+    visit.onHeld = () => void seedHeld(visit, this.page);
     visit.onHeld();
     const isControlled = () => this.#serviceWorker?.isControlled ?? visit.controller !== undefined;
     reportPageLoads(

@@ -1,6 +1,7 @@
 import { attempt } from "../base/attempt.ts";
 import { Account } from "../client/account.ts";
 import type { GivenOptions } from "../client/options.ts";
+import type { RivuletRequestInit } from "../client/playback.ts";
 import { EarlyMedia } from "../client/quality/early-media.ts";
 import type { QualityReader } from "../client/quality/page-quality.ts";
 import type { SiteOptions } from "../client/script-attributes.ts";
@@ -42,6 +43,8 @@ export class VisitState {
   declare elements: ElementServer | undefined;
   declare beacon: Beacon | undefined;
   declare waiting: WaitingPage | undefined;
+  /** Set where an earlier page has stored segments; see `TabEnvironment`. */
+  declare stored: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
   /** Called after a segment was held. */
   declare onHeld: (() => void) | undefined;
   /** The instance's listeners, and its end. */

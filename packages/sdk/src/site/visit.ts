@@ -1,9 +1,8 @@
 import { RivuletError } from "../base/errors.ts";
 import { engineBufferMs, LAZY_START_MS, setupWaitMs, startTimeoutMs } from "../client/deadlines.ts";
-import { mayStore } from "../client/may-store.ts";
+import { pageStorage } from "../client/page-storage.ts";
 import type { RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
 import type { PlayerState } from "../client/quality/measured-media.ts";
-import { DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
 import { deferred, within } from "../platform/timers.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
@@ -47,6 +46,8 @@ export class Visit extends VisitState implements TabEnvironment {
   /** Call it with the visitor's consent. `mayWait`: false where the page needs the engine even without a peer. */
   start(mayWait: boolean): void {
     this.hasConsent = true;
+    if (Number(pageStorage.read("segments")) > Date.now())
+      this.scripts.load("stored").then(({ serveStored }) => serveStored(this), Boolean);
     // A video's start from before the visitor's consent is never reported.
     for (const start of this.media.seen.values()) if (start.playingMs) delete start.sinceMs;
     if (this.isWanted || this.page.signal.aborted) this.wake();
@@ -94,13 +95,10 @@ export class Visit extends VisitState implements TabEnvironment {
 
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void {
     if (!this.hasConsent) return;
-    const { options, waiting } = this;
     // Scripts from another host take nothing from a full origin, and only the engine can relieve that.
     if (this.scripts.tag?.src.startsWith(new URL("/", url).href))
       this.#aheadMs = engineBufferMs(bytes.byteLength, details.timing?.bodyMs ?? 0);
-    const { quotaBytes = DEFAULT_QUOTA_BYTES } = options;
-    const diskBytes = mayStore(options) && waiting?.presence.seeds ? quotaBytes : 0;
-    this.#count("too-early", this.held.add(url, bytes, details, diskBytes));
+    this.#count("too-early", this.held.add(url, bytes, details, this.waiting?.presence.seeds));
     this.onHeld?.();
   }
 

@@ -10,3 +10,4 @@ declare const BUILT_HASHES: Readonly<Record<string, string>>;
 
 /** See `BuiltScripts`. */
 export const hashes = BUILT_HASHES;
+export { serveStored } from "./stored-script.ts";

@@ -4,6 +4,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import type { Browser } from "puppeteer-core";
 import type { Viewer } from "../../../support/pages/stage.ts";
 import { waitForStats } from "../../../support/pages/visit.ts";
 import { runningServer } from "../../../support/signaling/running-server.ts";
@@ -55,8 +56,8 @@ export async function openMappedStage(
     server,
     publish,
     play,
-    visit: (attributes = "", script = "/rivulet.js") =>
-      stage.visit(`<script src="${script}" data-signal="${server.url}" ${attributes}></script>`),
+    visit: (attributes = "", script = "/rivulet.js", browser?: Browser) =>
+      stage.visit(`<script src="${script}" data-signal="${server.url}" ${attributes}></script>`, browser),
     /** Loads a segment from the origin, and waits for a peer. */
     async join(viewer: Viewer, number = 0): Promise<void> {
       await play(viewer, [number], 0);

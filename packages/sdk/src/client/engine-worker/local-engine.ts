@@ -15,7 +15,8 @@ export interface PreparedEngine {
   close(): Promise<void>;
 }
 
-interface PreparedEngineParts extends Omit<LocalEngineParts, "store" | "openLiveStore" | "transport"> {
+interface PreparedEngineParts
+  extends Omit<LocalEngineParts, "store" | "hasDisk" | "memoryBytes" | "transport"> {
   readonly transport: LocalEngineParts["transport"] | CreatePeer;
   readonly store: StoreSettings;
   readonly open?: OpenStore | undefined;
@@ -31,10 +32,14 @@ export function prepareEngine(parts: PreparedEngineParts): PreparedEngine {
   const transport =
     typeof parts.transport === "function" ? { connect: connector(parts.transport) } : parts.transport;
   const store = open(parts.store, problem);
-  const openLiveStore = () => open({ ...parts.store, store: "memory" }, problem);
+  const { memoryBytes, store: kind } = parts.store;
   return {
     create: (settings, listener) =>
-      new LocalEngine({ ...parts, transport, store, openLiveStore }, settings, listener),
+      new LocalEngine(
+        { ...parts, transport, store, memoryBytes, hasDisk: kind === "indexeddb" },
+        settings,
+        listener,
+      ),
     close: async () => (await store).close(),
   };
 }

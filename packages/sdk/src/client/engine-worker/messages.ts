@@ -11,7 +11,7 @@ import type { PageEffect } from "../../runtime/engine-runner.ts";
 import type { CheckedOptions } from "../options.ts";
 
 /** Page and worker must agree on this. The suffix counts changes of these messages between releases. */
-export const MESSAGES_VERSION = `${VERSION}+7`;
+export const MESSAGES_VERSION = `${VERSION}+8`;
 
 /*
  * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's

@@ -13,6 +13,10 @@ export function rangeOf(header: string | null): ByteRange | undefined {
   return last && Number(first) <= Number(last) ? { start: Number(first), end: Number(last) + 1 } : undefined;
 }
 
+export function rangeHeader(range: ByteRange | undefined): string | null {
+  return range ? `bytes=${range.start}-${range.end - 1}` : null;
+}
+
 /** The URL of a segment as a file of its own. */
 export function segmentUrl(url: string, range: ByteRange | undefined): string {
   const [whole = url] = url.split("#", 1);

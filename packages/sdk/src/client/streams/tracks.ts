@@ -12,22 +12,15 @@ const MAX_PATTERNS = 128;
  * Packagers put that number anywhere: `seg-4-v1-a1.ts`, `4/720p.m4s`, `segment.php?n=4`.
  */
 export class TrackNames {
-  /** How many different numbers each pattern has had in a row, the last of them, and by how much that rose. */
-  protected readonly patterns = new Map<
-    string,
-    { readonly count: number; readonly digits: string; readonly step: number }
-  >();
+  /** How many different numbers each pattern has had in a row, and the last two of them. */
+  protected readonly patterns = new Map<string, readonly [count: number, digits: string, before?: string]>();
 
   played(url: string): void {
     for (const { pattern, digits } of patternsOf(url)) {
-      const { count = 0, digits: before, step = 0 } = this.patterns.get(pattern) ?? {};
+      const known = this.patterns.get(pattern) ?? [0, ""];
+      const [count, before] = known;
       this.patterns.delete(pattern);
-      this.patterns.set(
-        pattern,
-        digits === before
-          ? { count, digits, step }
-          : { count: count + 1, digits, step: Number(digits) - Number(before) },
-      );
+      this.patterns.set(pattern, digits === before ? known : [count + 1, digits, before]);
     }
     dropOldest(this.patterns, MAX_PATTERNS);
   }
@@ -35,7 +28,7 @@ export class TrackNames {
   /** Undefined until one number has changed more often than the others, and for names without an order, such as hashes. */
   nameOf(url: string): string | undefined {
     const [best, second] = patternsOf(url)
-      .map(({ pattern }) => ({ pattern, count: this.patterns.get(pattern)?.count ?? 0 }))
+      .map(({ pattern }) => ({ pattern, count: this.patterns.get(pattern)?.[0] ?? 0 }))
       .sort((a, b) => b.count - a.count);
     return best && best.count > Math.max(1, second?.count ?? 0) ? best.pattern : undefined;
   }
@@ -45,7 +38,8 @@ export class TrackNames {
 export class Tracks extends TrackNames {
   /** The URLs that probably follow the last one of a track, for a player that does not say. */
   after(url: string, name: string): string[] {
-    const { digits = "", step = 0 } = this.patterns.get(name) ?? {};
+    const [, digits = "", before] = this.patterns.get(name) ?? [];
+    const step = before ? Number(digits) - Number(before) : 0;
     if (name.replace("*", digits) !== url || !(step > 0) || digits.length > MAX_DIGITS) return [];
     const numberAt = (ahead: number) => String(Number(digits) + ahead * step).padStart(digits.length, "0");
     return Array.from({ length: NAMED_SEGMENTS - 1 }, (_, at) => name.replace("*", numberAt(at + 1)));

@@ -14,14 +14,21 @@ export interface Connection {
  * A connection that opens at its first use, and again after it was lost. It closes when somebody deletes or upgrades the
  * database, which would otherwise wait for it. `onGone` is called when the records may be gone.
  */
-export function connect(name: string, onGone?: () => void): Connection {
+export function connect(
+  name: string,
+  onGone?: () => void,
+  onCreate?: (store: IDBObjectStore) => void,
+): Connection {
   let current: Promise<IDBDatabase> | undefined;
   const drop = (connection: Promise<IDBDatabase>) => {
     if (current === connection) current = undefined;
   };
   const open = () => {
     const request = indexedDB.open(name, VERSION);
-    request.onupgradeneeded = () => request.result.createObjectStore(OBJECT_STORE);
+    request.onupgradeneeded = () => {
+      const created = request.result.createObjectStore(OBJECT_STORE);
+      onCreate?.(created);
+    };
     const connection = promisifyRequest(request);
     connection.then(
       (database) => {

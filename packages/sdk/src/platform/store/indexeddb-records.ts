@@ -6,10 +6,15 @@ import type { Connection } from "./connection.ts";
  * The records of the database, which pages share with the Service Worker: the bytes of each piece under its hash, and
  * the records below. Each piece has records of its own, because pieces arrive and are uploaded one by one, and a new
  * deployment reuses those that did not change. Groups of pieces were read faster by pages, but more slowly for uploads.
+ * A segment that the manifest service has hashed is stored like one large piece.
  */
 
 /** The database of pages that do not name another. */
 export const DATABASE = "rivulet";
+/** The database of segment-index.ts. */
+export const SEGMENT_INDEX = "rivulet-segments";
+/** Followed by a segment's Merkle root: its bytes. */
+export const SEGMENT = "segment:";
 /** Followed by a piece's hash: its size and last use. */
 const INDEX = "index:";
 /** Followed by the names of the Service Worker's records. */
@@ -114,19 +119,15 @@ export function isQuotaError(error: unknown): boolean {
 /** The index records as this page knows them, in order of use. Another tab may have changed the database since. */
 export class PieceIndex {
   /** In order of use: the first is the least recently used. */
-  #entries = new Map<string, IndexEntry>();
+  readonly #entries = new Map<string, IndexEntry>();
   readonly #now: () => number;
   #lastUse = 0;
+  /** The size of all pieces, and of those whose file is larger than the quota. */
+  bytes = 0;
+  oversizedBytes = 0;
 
   constructor(now: () => number) {
     this.#now = now;
-  }
-
-  /** The size of all pieces, or of the chosen ones. */
-  bytes(only?: (entry: IndexEntry) => boolean): number {
-    let bytes = 0;
-    for (const entry of this.#entries.values()) if (only?.(entry) !== false) bytes += entry.sizeBytes;
-    return bytes;
   }
 
   get(hash: string): IndexEntry | undefined {
@@ -134,14 +135,26 @@ export class PieceIndex {
   }
 
   delete(hash: string): void {
+    this.#count(this.get(hash), -1);
     this.#entries.delete(hash);
+  }
+
+  #set(hash: string, entry: IndexEntry): void {
+    this.delete(hash);
+    this.#entries.set(hash, entry);
+    this.#count(entry, 1);
+  }
+
+  #count(entry: IndexEntry | undefined, sign: 1 | -1): void {
+    const bytes = sign * (entry?.sizeBytes ?? 0);
+    this.bytes += bytes;
+    if (entry?.isOversized) this.oversizedBytes += bytes;
   }
 
   /** Uses within one millisecond keep their order, and a clock that was set back does not make older pieces newer. */
   use(hash: string, sizeBytes: number, isOversized: boolean = this.get(hash)?.isOversized ?? false): void {
     this.#lastUse = Math.max(this.#now(), this.#lastUse + 1);
-    this.#entries.delete(hash);
-    this.#entries.set(hash, { sizeBytes, usedAt: this.#lastUse, ...(isOversized && { isOversized }) });
+    this.#set(hash, { sizeBytes, usedAt: this.#lastUse, ...(isOversized && { isOversized }) });
   }
 
   /** Takes over what the database has. Later uses that are not written yet stay. */
@@ -150,7 +163,9 @@ export class PieceIndex {
       const known = this.#entries.get(hash);
       return [hash, known && known.usedAt > entry.usedAt ? { ...entry, usedAt: known.usedAt } : entry];
     });
-    this.#entries = new Map(merged.sort(([, a], [, b]) => a.usedAt - b.usedAt));
+    this.#entries.clear();
+    this.bytes = this.oversizedBytes = 0;
+    for (const [hash, entry] of merged.sort(([, a], [, b]) => a.usedAt - b.usedAt)) this.#set(hash, entry);
     this.#lastUse = Math.max(this.#lastUse, merged.at(-1)?.[1].usedAt ?? 0);
   }
 
@@ -166,7 +181,7 @@ export class PieceIndex {
       if (left <= 0) break;
       if (except?.has(hash) || only?.(entry) === false) continue;
       left -= entry.sizeBytes;
-      this.#entries.delete(hash);
+      this.delete(hash);
       evicted.push(hash);
     }
     return evicted;

@@ -6,7 +6,15 @@ import { RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
 import { type Connection, connect } from "./connection.ts";
-import { commit, indexKey, isQuotaError, PieceIndex, readIndex, writeProblem } from "./indexeddb-records.ts";
+import {
+  commit,
+  indexKey,
+  isQuotaError,
+  PieceIndex,
+  readIndex,
+  SEGMENT,
+  writeProblem,
+} from "./indexeddb-records.ts";
 import { ownBuffer } from "./memory.ts";
 
 export interface IndexedDbStoreOptions {
@@ -39,6 +47,9 @@ interface Write {
   readonly isOversized?: boolean;
 }
 
+/** Other tabs' writes count towards the quota too, so the index is read again after this share of it was written. */
+const RECOUNT_SHARE = 1 / 4;
+
 /** When the store is full, files that are larger than its quota keep this share of it. */
 const OVERSIZED_SHARE = 1 / 4;
 
@@ -64,6 +75,8 @@ export class IndexedDbStore implements PieceStore {
   /** Callers share it. With a turn for each, a download faster than the disk would queue them, and their bytes, without limit. */
   #nextWrite: Promise<void> | undefined;
   #refreshedAt = 0;
+  /** Since the index was last read. */
+  #writtenBytes = 0;
   #pausedUntil = 0;
   #pauseMs = FIRST_PAUSE_MS;
   #hasReported = false;
@@ -89,8 +102,10 @@ export class IndexedDbStore implements PieceStore {
     }
   }
 
-  async present(hashes: readonly string[]): Promise<ReadonlySet<string>> {
-    const isOld = Date.now() - this.#refreshedAt >= this.#options.refreshMs;
+  async present(hashes: readonly string[], mayBeOutdated = false): Promise<ReadonlySet<string>> {
+    const isOld = mayBeOutdated
+      ? this.#writtenBytes > this.#options.quotaBytes * RECOUNT_SHARE
+      : Date.now() - this.#refreshedAt >= this.#options.refreshMs;
     // Another tab may have stored the missing ones. If the index cannot be read, the known one is used.
     if (isOld && !this.#closing && !hashes.every((hash) => this.#has(hash)))
       await this.#refresh().catch(() => undefined);
@@ -111,7 +126,7 @@ export class IndexedDbStore implements PieceStore {
     const { quotaBytes, pendingBytes } = this.#options;
     const own = ownBuffer(bytes);
     this.#reads.delete(hash);
-    this.#memory.put(hash, own);
+    this.#remember(hash, own);
     if (own.byteLength <= Math.min(quotaBytes, pendingBytes - bytesOf(this.#pending)))
       await this.#enqueue(hash, { bytes: own, isOversized: fileBytes > quotaBytes });
   }
@@ -153,6 +168,11 @@ export class IndexedDbStore implements PieceStore {
       : this.#memory.has(hash) || this.#index.get(hash) !== undefined;
   }
 
+  /** Whoever reads whole segments has a memory cache for them. */
+  #remember(hash: string, bytes: Uint8Array): void {
+    if (!hash.startsWith(SEGMENT)) this.#memory.put(hash, bytes);
+  }
+
   #use(hash: string, sizeBytes: number): void {
     this.#index.use(hash, sizeBytes);
     this.#used.add(hash);
@@ -169,7 +189,7 @@ export class IndexedDbStore implements PieceStore {
         const entry = this.#index.get(hash);
         if (bytes instanceof Uint8Array && (!entry || entry.sizeBytes === bytes.byteLength)) {
           if (!entry && !this.#closing) this.#use(hash, bytes.byteLength);
-          this.#memory.put(hash, bytes);
+          this.#remember(hash, bytes);
           return bytes;
         }
         if (entry) void this.delete(hash);
@@ -193,8 +213,9 @@ export class IndexedDbStore implements PieceStore {
       const { entries, strays } = await this.#database.store("readonly", readIndex);
       this.#index.refresh(entries);
       this.#refreshedAt = Date.now();
+      this.#writtenBytes = 0;
       const changes = new Map<IDBValidKey, unknown>(strays.map((key) => [key, undefined]));
-      this.#evict(changes, this.#index.bytes() - this.#options.quotaBytes);
+      this.#evict(changes, this.#index.bytes - this.#options.quotaBytes);
       // Reading may work where writing does not. The first `put` reports that.
       if (changes.size > 0) await commit(this.#database, changes).catch(() => undefined);
     });
@@ -206,6 +227,7 @@ export class IndexedDbStore implements PieceStore {
     this.#useTimer = undefined;
     this.#nextWrite = undefined;
     const batch = new Map(this.#pending);
+    this.#writtenBytes += bytesOf(batch);
     const changes = new Map<IDBValidKey, unknown>();
     for (const [hash, { bytes, isOversized }] of batch) {
       changes.set(hash, bytes);
@@ -214,7 +236,7 @@ export class IndexedDbStore implements PieceStore {
     }
     for (const hash of [...batch.keys(), ...this.#used]) changes.set(indexKey(hash), this.#index.get(hash));
     this.#used.clear();
-    this.#evict(changes, this.#index.bytes() - this.#options.quotaBytes);
+    this.#evict(changes, this.#index.bytes - this.#options.quotaBytes);
     const dropBatch = () => {
       for (const hash of batch.keys()) this.#index.delete(hash);
     };
@@ -246,7 +268,7 @@ export class IndexedDbStore implements PieceStore {
   /** The browser's quota is smaller than ours, and it may free deleted bytes late: so more than needed is deleted. */
   #makeRoom(batch: ReadonlyMap<string, Write>): Promise<void> {
     const evicted = new Map<IDBValidKey, unknown>();
-    this.#evict(evicted, Math.max(2 * bytesOf(batch), this.#index.bytes() / 8), batch);
+    this.#evict(evicted, Math.max(2 * bytesOf(batch), this.#index.bytes / 8), batch);
     return commit(this.#database, evicted);
   }
 
@@ -254,11 +276,11 @@ export class IndexedDbStore implements PieceStore {
     if (bytesToFree <= 0) return;
     const index = this.#index;
     const isOversized = (entry: { isOversized?: true }) => entry.isOversized === true;
-    const [heldBytes, oversizedBytes] = [index.bytes(), index.bytes(isOversized)];
+    const { bytes: heldBytes, oversizedBytes } = index;
     const excessBytes = Math.min(bytesToFree, oversizedBytes - this.#options.quotaBytes * OVERSIZED_SHARE);
     // These stay in memory, as the page may not have read them yet.
     const oversized = index.evict(excessBytes, except, isOversized);
-    const others = index.evict(bytesToFree - (heldBytes - index.bytes()), except);
+    const others = index.evict(bytesToFree - (heldBytes - index.bytes), except);
     for (const hash of others) this.#memory.delete(hash);
     for (const hash of [...oversized, ...others]) {
       changes.set(hash, undefined);

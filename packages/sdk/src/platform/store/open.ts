@@ -59,7 +59,7 @@ function lateStore(memory: MemoryStore, opening: Promise<PieceStore | undefined>
     return memory.close();
   });
   return {
-    present: (hashes) => store.present(hashes),
+    present: (hashes, mayBeOutdated) => store.present(hashes, mayBeOutdated),
     get: (hash) => store.get(hash),
     put: (hash, bytes, fileBytes) => store.put(hash, bytes, fileBytes),
     touch: (hashes) => store.touch(hashes),

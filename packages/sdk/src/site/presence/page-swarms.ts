@@ -1,6 +1,6 @@
 import { toHex } from "../../base/bytes.ts";
 import type { ContentId } from "../../base/ids.ts";
-import { LAZY_START_MS } from "../../client/deadlines.ts";
+import { LAZY_START_MS, liveWindowMs } from "../../client/deadlines.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { canonicalNames, TOKEN } from "../../client/streams/canonical-names.ts";
@@ -13,8 +13,10 @@ import { marked } from "../../platform/origin/mark.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 
+/** Joins a swarm. `forMs`: it is a live stream's, in which the page has something to offer for this long. */
+type Join = (swarm: ContentId, forMs?: number | false) => void;
 /** Joins the swarm in which a URL's file is shared. False if the manifest does not list it. */
-type Listing = (url: string) => boolean;
+type Listing = (url: string, forMs?: number | false) => boolean;
 
 /**
  * Finds the swarms that the engine would join for this page. Manifests are not validated here, since no byte is taken by
@@ -26,11 +28,11 @@ export class PageSwarms {
   /** The name of the stream that was played last. */
   title = "";
   readonly #options: GivenOptions;
-  readonly #join: (swarm: ContentId) => void;
+  readonly #join: Join;
   readonly #tracks = new TrackNames();
   readonly #besidePlaylists = new Map<string, Promise<[Listing, ContentId]>>();
 
-  constructor(options: GivenOptions, join: (swarm: ContentId) => void) {
+  constructor(options: GivenOptions, join: Join) {
     this.#options = options;
     this.#join = join;
   }
@@ -46,7 +48,8 @@ export class PageSwarms {
       : undefined;
     const { title, canonical } = canonicalNames(playlist, service, this.#options);
     this.title = title;
-    if (this.lists(url) || this.#options.streamDiscovery === false) return;
+    const liveMs = playback?.live && liveWindowMs(playback);
+    if (this.lists(url, liveMs) || this.#options.streamDiscovery === false) return;
     // An excluded title must not be announced, and the engine has the rules.
     if (this.#options.exclude) throw new Error(title);
     if (!service) {
@@ -54,7 +57,7 @@ export class PageSwarms {
       const loading = this.#besidePlaylists.get(beside) ?? this.load(beside);
       this.#besidePlaylists.set(beside, loading);
       const [lists] = await loading;
-      return void lists(url);
+      return void lists(url, liveMs);
     }
     const segment = canonical(url);
     if (
@@ -69,7 +72,7 @@ export class PageSwarms {
     if (TOKEN.test(title) && TOKEN.test(segment)) throw new Error(title);
     this.#tracks.played(segment);
     for (const name of [title, new Headers(headers).has("range") ? segment : this.#tracks.nameOf(segment)])
-      if (name) this.#join(await idOf(`rivulet stream swarm ${name}`));
+      if (name) this.#join(await idOf(`rivulet stream swarm ${name}`), liveMs);
   }
 
   /** Joins the swarm of a manifest. A late download is not aborted: it fills the HTTP cache for the engine. */
@@ -89,11 +92,11 @@ export class PageSwarms {
     const content = await idOf(live ? `rivulet live stream ${live.stream}` : bytes);
     // The index of a split manifest has no swarm.
     if (parts.length === 0) this.#join(content);
-    const lists = (file: string) => {
+    const lists: Listing = (file, forMs) => {
       const path = normalizePath(file.slice(folder.length).replace(/[?#].*/s, ""));
       const swarm = live || paths.has(path) ? content : parts.filter(({ from }) => from <= path).pop()?.id;
       if (!swarm || !file.startsWith(folder)) return false;
-      this.#join(swarm);
+      this.#join(swarm, live && forMs);
       return true;
     };
     return [lists, content];

@@ -39,13 +39,14 @@ export class Presence extends Emitter<PresenceEvents> {
   /** Signals of other peers, for the engine. */
   readonly queued: IntroducedMessage[] = [];
   /** Undefined while the server is not connected. */
-  welcome: WelcomeMessage | undefined;
+  declare welcome: WelcomeMessage | undefined;
   state: "connecting" | "up" | "down" | "off" = "connecting";
   policy = OPEN_POLICY;
   readonly identity = createIdentity(sha256, randomBytes);
-  readonly cohort: CohortAssignment;
+  declare readonly cohort: CohortAssignment;
   readonly #options: GivenOptions;
   readonly #wake: () => void;
+  readonly #expiries: Record<ContentId, ReturnType<typeof setTimeout>> = {};
   #socket: WebSocket | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #reconnectMs = MIN_RECONNECT_MS;
@@ -98,17 +99,21 @@ export class Presence extends Emitter<PresenceEvents> {
     return socket;
   }
 
-  /** Beyond the limit, the swarm that was joined least recently is left. */
-  join(swarm: ContentId): void {
+  /** Beyond the limit, the swarm that was joined least recently is left. So is one that is not joined again within `forMs`. */
+  join(swarm: ContentId, forMs?: number | false): void {
     const { swarms } = this;
     const members = swarms.get(swarm);
     swarms.delete(swarm);
     swarms.set(swarm, members ?? 0);
     if (members === undefined && this.welcome) this.#announce(swarm);
-    for (const content of [...swarms.keys()].slice(0, -MAX_SWARMS)) {
-      swarms.delete(content);
-      if (this.welcome) this.send({ type: "leave", content });
-    }
+    for (const content of [...swarms.keys()].slice(0, -MAX_SWARMS)) this.#leave(content);
+    clearTimeout(this.#expiries[swarm]);
+    if (forMs) this.#expiries[swarm] = setTimeout(() => this.#leave(swarm), forMs);
+  }
+
+  #leave(content: ContentId): void {
+    this.swarms.delete(content);
+    if (this.welcome) this.send({ type: "leave", content });
   }
 
   send(message: ClientMessage): void {

@@ -1,10 +1,11 @@
 import { second } from "../../base/time.ts";
+import { liveWindowMs } from "../../client/deadlines.ts";
 import { plainGet } from "../../client/http.ts";
-import type { RivuletRequestInit } from "../../client/playback.ts";
+import type { KeptDetails, RivuletRequestInit } from "../../client/playback.ts";
 import type { ServerMessage } from "../../protocol/signaling/index.ts";
-import type { TabRole } from "../tabs/tab-role.ts";
+import type { JoinedPage } from "../tabs/joined-page.ts";
 import type { VisitState } from "../visit-state.ts";
-import { readHeld } from "./held-segments.ts";
+import type { HeldSegment } from "./held-segments.ts";
 import type { Presence } from "./presence.ts";
 
 /** By then the engine has joined the swarms that it wants, and the dials that wait for it have timed out. */
@@ -40,24 +41,33 @@ export function takeOver(presence: Presence): WebSocket | undefined {
   return socket;
 }
 
-/** No viewer of a live stream is further behind. */
-const LIVE_WINDOW_MS = 30 * second;
-
 /** Gives the engine the held segments one by one, so that no more than one is read from disk at a time. */
 export async function seedHeld(
   { held, options }: Pick<VisitState, "held" | "options">,
-  role: Pick<TabRole, "running">,
+  { role, titles }: Pick<JoinedPage, "role" | "titles">,
 ): Promise<void> {
   await role.running();
-  for (const { url, details, loadedAt, body, sizeBytes } of held.take()) {
-    const { playback, request, offset, isCounted } = details;
-    const isPast = playback?.live && performance.now() > loadedAt + LIVE_WINDOW_MS;
+  for (const { url, details, loadedAt, body, pieces, sizeBytes } of held.take()) {
+    const { playback, request, offset } = details;
+    const isCounted = details.isCounted || pieces !== undefined;
+    const isPast = playback?.live && performance.now() > loadedAt + liveWindowMs(playback);
     // The response to any other request may be for this viewer alone.
     const isPlain = plainGet(url, { ...request, playback } as RivuletRequestInit, url, options.authHeaders);
-    const bytes =
-      isPlain && !isPast && !Number.isNaN(offset) && (await readHeld(body).catch(() => undefined));
+    const bytes = isPlain && !isPast && !Number.isNaN(offset) && (await read(body).catch(() => undefined));
+    const hashed = pieces && { sizeBytes, pieces: await pieces };
     const tab = await role.running();
-    if (bytes) await tab?.keep(url, bytes, details);
-    else if (!isCounted) tab?.bypassed(sizeBytes);
+    if (bytes) {
+      titles.add(url, playback);
+      await tab?.keep(url, bytes, { ...details, isCounted, hashed } as KeptDetails);
+    } else if (!isCounted) tab?.bypassed(sizeBytes);
   }
+}
+
+async function read(body: HeldSegment["body"] = new Uint8Array()): Promise<Uint8Array | undefined> {
+  const held = await body;
+  if (!Array.isArray(held)) return held;
+  const [cache, key] = held;
+  const bytes = await (await cache.match(key))?.arrayBuffer();
+  void cache.delete(key);
+  return bytes && new Uint8Array(bytes);
 }

@@ -28,7 +28,7 @@ export class WaitingPage {
     const presence = new Presence(options, wake);
     this.#wake = wake;
     this.presence = presence;
-    this.swarms = new PageSwarms(options, (swarm) => presence.join(swarm));
+    this.swarms = new PageSwarms(options, (swarm, forMs) => presence.join(swarm, forMs));
     watchPageAway(
       () => this.#leave(),
       () => this.#enter(tabsName(options)),

@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
 import { type Load, observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
-import { DATABASE } from "../../platform/store/indexeddb-records.ts";
+import { DATABASE, SEGMENT_INDEX } from "../../platform/store/indexeddb-records.ts";
 import { within } from "../../platform/timers.ts";
 import { mayFetchSite } from "../csp.ts";
 import { downloadSupport } from "../download-support.ts";
@@ -273,7 +273,7 @@ async function retireIfRemoved(hasTag: boolean): Promise<void> {
   // In an outage, every URL may get a 404 or a maintenance page.
   if (!(await isServed(scope.location.href)) && !(await isServed(lastAsset))) return;
   for (const records of persistent) records.forget();
-  indexedDB.deleteDatabase(DATABASE);
+  for (const name of [DATABASE, SEGMENT_INDEX]) indexedDB.deleteDatabase(name);
   if (isStandalone) await scope.registration.unregister();
 }
 

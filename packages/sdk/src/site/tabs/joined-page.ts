@@ -11,6 +11,7 @@ import { within } from "../../platform/timers.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { PageLinks } from "../link-watcher.ts";
 import type { Tab } from "./messages.ts";
+import { PlayedTitles } from "./played-titles.ts";
 import { watchPageAway } from "./site-tabs.ts";
 import { type EngineWait, type RoleEnvironment, TabRole } from "./tab-role.ts";
 
@@ -25,9 +26,10 @@ export interface PageParts {
   onFail(error: RivuletError): void;
 }
 
-/** A page among its site's tabs. It gives each new leader the page's listeners, manifests and prefetches. */
+/** A page among its site's tabs. It gives each new leader the page's listeners, manifests, titles and prefetches. */
 export class JoinedPage {
   readonly role: TabRole;
+  readonly titles = new PlayedTitles();
   readonly ready: Promise<void>;
   /** Settles when a destroyed instance has closed its engine. */
   left: Promise<void> | undefined;
@@ -58,7 +60,7 @@ export class JoinedPage {
         this.#useTab(tab);
         void tab.started.then(() => tab === role.tab && settle(tab.error));
       },
-      onLeaderChange: () => void this.#addManifestsAgain(),
+      onLeaderChange: () => void this.#addAgain(),
       onFail: (error) => {
         this.#error = error;
         page.onFail(error);
@@ -91,6 +93,7 @@ export class JoinedPage {
     const { url, range, playback, signal = null } = request;
     const headers = { ...request.init?.headers, ...(range !== null && { range }) };
     const own = { headers, signal, ...(playback && { playback }), caller: "page" } satisfies CallerInit;
+    if (isForHandOver(request)) this.titles.add(url, playback);
     const response = await this.role.fetchListed(url, { ...request.init, ...own }, wait);
     if (response) return response;
     if (this.role.tab?.state !== "origin-only" && isForHandOver(request))
@@ -133,12 +136,12 @@ export class JoinedPage {
   #useTab(tab: Tab): void {
     if (this.#page.named().length > 0 || this.#environment.watchLinks) this.sendWishes();
     for (const name of this.#page.eventNames) tab.listen(name);
-    void this.#addManifestsAgain();
+    void this.#addAgain();
   }
 
-  async #addManifestsAgain(): Promise<void> {
-    if (this.#manifests.size === 0) return;
+  async #addAgain(): Promise<void> {
     const tab = await this.role.running();
+    this.titles.sendTo(tab);
     for (const url of this.#manifests) tab?.callManifests("addManifest", url).catch(() => undefined);
   }
 }

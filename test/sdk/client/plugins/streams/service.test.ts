@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { concatBytes } from "#sdk/base/bytes.ts";
+import { RECHECK_MS } from "#signaling/services/manifests/digest-cache.ts";
 import { fullTest } from "#test/support/full.ts";
 import { bytesOf } from "../../../../support/client/sample.ts";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "../../../../support/client/stream-site.ts";
@@ -206,5 +208,7 @@ test("a player that starts over gets the broadcast that has replaced the first",
   await bob.follow(FILM, segments);
   await alice.rivulet.destroy();
   await waitFor(() => bob.rivulet.stats.peers.length === 0);
-  await bob.play(FILM, film("/film", 4));
+  const next = film("/film", 4);
+  await sleep(RECHECK_MS);
+  await bob.play(FILM, next);
 });

@@ -1,13 +1,13 @@
-import { concatBytes, toBase64Url, toHex } from "../../../base/bytes.ts";
+import { toBase64Url, toHex } from "../../../base/bytes.ts";
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import { parseContentId } from "../../../base/ids.ts";
 import { minute, second } from "../../../base/time.ts";
-import { type FileHashes, pieceBytesFor } from "../../../content/manifest.ts";
-import { merkleRoot } from "../../../content/merkle.ts";
+import type { FileHashes } from "../../../content/manifest.ts";
 import type { ListedSegment } from "../../../content/segment-list.ts";
 import { unsigned } from "../../../content/signed-urls.ts";
 import { withoutPlayerParameters } from "../../../content/stream-urls.ts";
-import type { Hasher } from "../../../engine/ports.ts";
+import { marked } from "../../../platform/origin/mark.ts";
+import type { CachedRequest } from "../../../platform/store/segment-index.ts";
 import type { PlainGet } from "../../http.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 import type { Delivered } from "../../manifest-statistics.ts";
@@ -26,6 +26,15 @@ const MAX_LISTED = 256;
 interface Listing {
   readonly file: FileHashes;
   readonly at: number;
+}
+
+/** A player's request for a segment. */
+interface Load {
+  readonly file: FileHashes;
+  /** For `onDelivered`. */
+  readonly folder: string | undefined;
+  /** The player has all of it. `isWhole`: from one origin response, which the HTTP cache may keep. */
+  readonly onLoaded: (isWhole: boolean) => void;
 }
 
 interface ListedEvents {
@@ -49,8 +58,8 @@ export class ListedSegments {
   readonly #listed = new Map<string, Listing>();
   /** Resources by Merkle root and size. */
   readonly #resources = new Map<string, number>();
-  /** Of the resources that a player has requested. */
-  readonly #folders = new Map<number, string | undefined>();
+  /** By resource. */
+  readonly #loads = new Map<number, Load & { readonly url: string; leftBytes: number; isWhole: boolean }>();
   #isClosed = false;
 
   constructor(
@@ -63,7 +72,12 @@ export class ListedSegments {
     const content = parseContentId(toHex(environment.randomBytes(32)));
     const manifest = sources.growing(content, new URL("/", playlist).href, isLive);
     const { geometry } = manifest;
-    const fetch = withByteRanges(environment.fetch);
+    const ranged = withByteRanges(environment.fetch);
+    const fetch: typeof ranged = (input, init) => {
+      if (init?.cache === "no-store")
+        for (const load of this.#loads.values()) load.isWhole &&= input !== marked(load.url);
+      return ranged(input, init);
+    };
     this.#parts = parts;
     this.#maxAgeMs = isLive ? MAX_LIVE_AGE_MS : MAX_AGE_MS;
     this.#manifest = manifest;
@@ -75,8 +89,12 @@ export class ListedSegments {
       predictor: this.#predictor,
       fetch,
       onDelivered: ({ resource, source, bytes }) => {
-        const folder = this.#folders.get(resource);
-        if (folder) events.onDelivered(folder, source.from, bytes);
+        const load = this.#loads.get(resource);
+        if (!load) return;
+        if (load.folder) events.onDelivered(load.folder, source.from, bytes);
+        load.isWhole &&= source.from === "origin";
+        load.leftBytes -= bytes;
+        if (load.leftBytes === 0) load.onLoaded(load.isWhole);
       },
       onStale: (resource) =>
         events.onStale(geometry.hasResource(resource) ? geometry.resource(resource).path : playlist),
@@ -110,15 +128,14 @@ export class ListedSegments {
   }
 
   /** Undefined for what the player has to fetch itself. */
-  async respond(
-    { file, folder }: { readonly file: FileHashes; readonly folder: string | undefined },
-    request: PlainGet,
-  ): Promise<Response | undefined> {
+  async respond(load: Load, request: PlainGet): Promise<Response | undefined> {
+    const { file } = load;
     const open = await this.open;
     const { end } = this.#manifest.geometry.indices;
     const resource = this.#add(request.url, file);
     if (resource >= end) this.#grew(open);
-    dropOldest(this.#folders.set(resource, folder), MAX_LISTED);
+    this.#loads.set(resource, { ...load, url: request.url, leftBytes: file.sizeBytes, isWhole: true });
+    dropOldest(this.#loads, MAX_LISTED);
     return open.respond(resource, request);
   }
 
@@ -134,6 +151,20 @@ export class ListedSegments {
     const resource = this.#add(path, file);
     this.#grew(open);
     await open.adoption.adoptPieces(resource, bytes, 0);
+  }
+
+  /** Offers peers what is on disk. With `save`, segments that are not in the HTTP cache are stored first. */
+  async keep(
+    segments: readonly { key: string; file: FileHashes; cachedAs?: CachedRequest | undefined }[],
+    save: boolean,
+  ): Promise<void> {
+    const open = await this.open;
+    if (this.#isClosed) return;
+    const { end } = this.#manifest.geometry.indices;
+    const added = segments.map(({ key, file, cachedAs }) => ({ resource: this.#add(key, file), cachedAs }));
+    if (this.#manifest.geometry.indices.end > end) this.#grew(open);
+    for (const { resource, cachedAs } of added)
+      if (cachedAs || save) open.engine.keepSegment(resource, cachedAs);
   }
 
   close(): void {
@@ -166,15 +197,4 @@ export class ListedSegments {
 
 function idOf({ root, sizeBytes }: FileHashes): string {
   return `${toBase64Url(root)} ${sizeBytes}`;
-}
-
-/** As the manifest service hashes it. */
-export async function hashFile(bytes: Uint8Array, hasher: Hasher): Promise<FileHashes> {
-  const sizeBytes = bytes.byteLength;
-  const pieceBytes = pieceBytesFor(sizeBytes);
-  const pieces = Array.from({ length: Math.ceil(sizeBytes / pieceBytes) }, (_, at) =>
-    hasher(bytes.subarray(at * pieceBytes, (at + 1) * pieceBytes)),
-  );
-  const hashes = concatBytes(await Promise.all(pieces));
-  return { sizeBytes, pieceBytes, mediaType: undefined, hashes, root: await merkleRoot(hashes, hasher) };
 }

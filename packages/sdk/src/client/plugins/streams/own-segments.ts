@@ -12,6 +12,8 @@ export interface OwnSegment {
   readonly segment: PlayedSegment;
   /** Hashes it when first called. */
   readonly hashes: () => Promise<FileHashes>;
+  /** See `reusableMs`. */
+  readonly reusableMs: number | undefined;
 }
 
 /**
@@ -19,16 +21,22 @@ export interface OwnSegment {
  * nor an advert about the programme. A folder that has passed stays so after an advert.
  */
 export class PassedGroups {
-  readonly #passed = new Set<string>();
+  /** By scope: the `reusableMs` of the segment that has passed. */
+  readonly #passed = new Map<string, number | undefined>();
 
   has(segment: PlayedSegment): boolean {
     return scopesOf(segment).some((scope) => this.#passed.has(scope));
   }
 
-  add(segment: PlayedSegment): void {
+  /** Peers send no headers, so their segments are kept as long as the group's own one. */
+  reusableMs(segment: PlayedSegment): number | undefined {
+    return this.#passed.get(scopesOf(segment).find((scope) => this.#passed.has(scope)) ?? "");
+  }
+
+  add({ segment, reusableMs }: OwnSegment): void {
     for (const scope of scopesOf(segment)) {
       this.#passed.delete(scope);
-      dropOldest(this.#passed.add(scope), MAX_PASSED);
+      dropOldest(this.#passed.set(scope, reusableMs), MAX_PASSED);
     }
   }
 }

@@ -3,22 +3,24 @@ import { minute, second } from "../../../base/time.ts";
 import type { FileHashes } from "../../../content/manifest.ts";
 import type { SegmentQuery } from "../../../content/segment-query.ts";
 import { SMALL_RESOURCE_BYTES } from "../../../engine/options.ts";
+import { isFresh } from "../../../platform/store/segment-index.ts";
 import type { ManifestServiceInfo } from "../../../protocol/signaling/index.ts";
 import type { LoadedSegment, Playback } from "../../playback.ts";
 import type { ByteRange } from "../../responses/response.ts";
 import { maySeed } from "../../sharing.ts";
-import { asRange, rangeOf, segmentUrl } from "../../streams/byte-ranges.ts";
+import { asRange, rangeHeader, rangeOf, segmentUrl } from "../../streams/byte-ranges.ts";
+import { fileOf, hashFile } from "../../streams/file-hashes.ts";
 import { asNamed, keyOfSegment, type PlayedSegment } from "../../streams/played-segment.ts";
 import { StreamNames } from "../../streams/stream-names.ts";
-import { hashFile, ListedSegments } from "./listed-segments.ts";
+import { ListedSegments } from "./listed-segments.ts";
 import { LoadedReport } from "./loaded-report.ts";
 import { Meeting } from "./meeting.ts";
 import { type OwnSegment, OwnSegments, PassedGroups } from "./own-segments.ts";
 import { Playhead } from "./playhead.ts";
-import { isReusable, type RecentSegments } from "./recent-segments.ts";
 import { SegmentLists } from "./segment-lists.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
 import { notePlayed } from "./stream-parts.ts";
+import { type LastingIndex, reusableMs, TitleIndex } from "./title-index.ts";
 import { mustMatch, otherBytes, refused } from "./unlisted.ts";
 import type { HashesWait } from "./wait.ts";
 
@@ -32,13 +34,15 @@ const CONNECT_MS = second;
 const BATCH_MS = second / 2;
 /** The service forgets what viewers have after twice this time without a request. */
 const REPEAT_REPORT_MS = 5 * minute;
+/** Of what earlier pages have loaded, the latest are offered to peers. The engine holds 1,000 segments of a title. */
+const MAX_EARLIER = 900;
 
 export interface ServedStream {
   readonly playlist: string;
   readonly isLive: boolean;
   readonly service: ManifestServiceInfo;
   /** Undefined where nothing may be kept for the next page. */
-  readonly recent: RecentSegments | undefined;
+  readonly lasting: LastingIndex | undefined;
 }
 
 /**
@@ -55,9 +59,8 @@ export class ServiceStream implements StreamHashes {
   readonly #playhead: Playhead;
   readonly #report = new LoadedReport();
   readonly #own = new OwnSegments();
-  /** By the service's hashes, and by those of an earlier page. */
   readonly #passed = new PassedGroups();
-  #passedEarlier = new PassedGroups();
+  readonly #index: TitleIndex;
   /** The groups that have had only segments too small for peers, as audio parts are. */
   readonly #isSmall = new Map<string, boolean>();
   /** The last segment that the service had no hashes for. */
@@ -78,6 +81,8 @@ export class ServiceStream implements StreamHashes {
         this.#report.count(folder, from === "origin" ? "originBytes" : "peerBytes", bytes),
       onStale: (url) => this.#leave(url),
     });
+    this.#index = new TitleIndex(this.#names.title, stream.lasting);
+    this.#seedEarlier().catch(Boolean);
     this.#lists = new SegmentLists({
       ...parts,
       ...stream,
@@ -96,40 +101,52 @@ export class ServiceStream implements StreamHashes {
   }
 
   async fetch(wait: HashesWait): Promise<Response | undefined> {
-    const { url, range: header, playback } = wait.request;
+    const { url, range: header, playback, init } = wait.request;
     const range = rangeOf(header);
     if (this.#hasLeft || (header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
     const segment = this.#play(url, range, playback);
     this.#segments.open.then((open) => notePlayed(this.#parts, open), Boolean);
-    const earlier = await this.#fromEarlier(segment, wait);
-    const file = earlier ?? (await this.#fromService(segment, wait));
+    const stored = await this.#index.find(keyOfSegment(segment));
+    // The HTTP cache knows best whether it is still fresh.
+    if (stored?.cachedAs) return undefined;
+    const fresh = stored && isFresh(stored, init) ? stored : undefined;
+    const mayBeStored = stored !== undefined || this.#index.hasUnindexed;
+    const file = fresh?.file ?? (await this.#fromService(segment, wait, mayBeStored));
     if (!file || this.#hasLeft) return undefined;
     // The ledger counts what the service's hashes have saved.
-    const folder = earlier ? undefined : this.#names.placeOf(segment).folder;
+    const folder = fresh ? undefined : this.#names.placeOf(segment).folder;
+    const onLoaded = (isWhole: boolean) => {
+      const lifetimeMs = fresh ? fresh.freshUntil - Date.now() : this.#passed.reusableMs(segment);
+      this.#remember(segment, { file, lifetimeMs, cachedUrl: isWhole ? url : undefined });
+    };
     this.#offer(segment, true);
     const request = { ...wait.request, url: segmentUrl(url, range), range: null };
-    const response = await this.#segments.respond({ file, folder }, request);
+    const response = await this.#segments.respond({ file, folder, onLoaded }, request);
     return response && range ? asRange(response, url, range) : response;
   }
 
   async keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
-    const { url, bytes, offset, playback, isCounted } = loaded;
+    const { url, bytes, offset, playback, headers, isCounted, hashed } = loaded;
+    const sizeBytes = hashed?.sizeBytes ?? bytes.byteLength;
     if (this.#hasLeft) return "not-listed";
     if (!this.#names.mayBeListed(url)) return mustMatch();
-    const range = offset === undefined ? undefined : { start: offset, end: offset + bytes.byteLength };
+    const range = offset === undefined ? undefined : { start: offset, end: offset + sizeBytes };
     const segment = this.#playhead.segmentOf(url, range, playback);
     // It was requested before Rivulet ran.
     if (!this.#playhead.hasPlayed(segment)) this.#play(url, range, playback);
+    if (sizeBytes === 0) return undefined;
     const why = this.#whyNotListed(segment);
     const { hasCompany } = this.#meeting;
     const token = hasCompany ? undefined : this.#names.suggestRules(url);
     if (token) void this.#lists.request("", () => this.#query({ token }));
-    this.#report.count(this.#names.placeOf(segment).folder, "originBytes", bytes.byteLength);
-    const isSmall = bytes.byteLength <= SMALL_RESOURCE_BYTES;
+    this.#report.count(this.#names.placeOf(segment).folder, "originBytes", sizeBytes);
+    const isSmall = sizeBytes <= SMALL_RESOURCE_BYTES;
     if (!isSmall || !this.#isSmall.has(segment.group)) this.#isSmall.set(segment.group, isSmall);
     if (isSmall) return why === "too-early" ? "too-small" : why;
     let hashing: Promise<FileHashes> | undefined;
-    const own = { segment, hashes: () => (hashing ??= hashFile(bytes, this.#parts.sources.hasher)) };
+    const { hasher } = this.#parts.sources;
+    const hashes = () => (hashing ??= hashed ? fileOf(hashed, hasher) : hashFile(bytes, hasher));
+    const own = { segment, hashes, reusableMs: reusableMs(new Headers(headers)) };
     this.#own.add(own);
     // Nobody will want the old segments of a live stream. Counted ones are handed over because a peer has come.
     if (!this.#stream.isLive || hasCompany || isCounted) await this.#seed(own, loaded);
@@ -147,10 +164,7 @@ export class ServiceStream implements StreamHashes {
 
   #play(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
     const { segment, isRestart } = this.#playhead.play(url, range, playback);
-    if (isRestart) {
-      this.#segments.forget();
-      this.#passedEarlier = new PassedGroups();
-    }
+    if (isRestart) this.#segments.forget();
     if (segment.isNamed) this.#meeting.played(segment.track);
     return segment;
   }
@@ -162,13 +176,14 @@ export class ServiceStream implements StreamHashes {
     return this.#declined === keyOfSegment(segment) ? "not-on-peers" : "too-early";
   }
 
-  async #seed(own: OwnSegment, { bytes, headers, isCounted }: LoadedSegment): Promise<void> {
-    const { segment } = own;
+  async #seed(own: OwnSegment, { url, bytes, isCounted, hashed }: LoadedSegment): Promise<void> {
+    const { segment, reusableMs: lifetimeMs } = own;
     await this.#compare();
     if (!maySeed(this.#parts) || this.#hasLeft) return;
+    if (hashed && (lifetimeMs === undefined || !this.#isCacheable(segment))) return;
     const file = await own.hashes();
-    await this.#segments.seed(keyOfSegment(segment), file, bytes);
-    if (isReusable(new Headers(headers))) await this.#stream.recent?.add(keyOfSegment(segment), file);
+    if (!hashed) await this.#segments.seed(keyOfSegment(segment), file, bytes);
+    this.#remember(segment, { file, lifetimeMs, cachedUrl: url });
     this.#offer(segment, false);
     if (!this.#meeting.hasCompany || !this.#report.hasNews) return;
     if (isCounted) this.#batchTimer ??= setTimeout(() => this.#sendOffers(), BATCH_MS);
@@ -179,25 +194,55 @@ export class ServiceStream implements StreamHashes {
     if (maySeed(this.#parts)) this.#report.offers(this.#names.placeOf(segment), isNamed);
   }
 
-  /** What an earlier page got, if the origin still has the same for another segment of the group. */
-  async #fromEarlier(segment: PlayedSegment, wait: HashesWait): Promise<FileHashes | undefined> {
-    const { recent } = this.#stream;
-    const file = await recent?.find(keyOfSegment(segment));
-    if (!file || this.#passedEarlier.has(segment)) return file;
-    const own = await this.#ownOf(segment, wait);
-    const earlier = own && (await recent?.find(keyOfSegment(own.segment)));
-    if (!own || !earlier || !equalBytes(earlier.root, (await own.hashes()).root)) return undefined;
-    this.#passedEarlier.add(segment);
-    return file;
+  /** Keeps a segment as the HTTP cache would. `cachedUrl`: the origin has sent it whole, in response to this URL. */
+  #remember(
+    segment: PlayedSegment,
+    {
+      file,
+      lifetimeMs,
+      cachedUrl,
+    }: { file: FileHashes; lifetimeMs: number | undefined; cachedUrl: string | undefined },
+  ): void {
+    const { isLive } = this.#stream;
+    const url = this.#isCacheable(segment) ? cachedUrl : undefined;
+    // A live stream may use its names in turn, and peers need it only while it is in memory.
+    if (lifetimeMs === undefined || this.#hasLeft || (isLive && cachedUrl)) return;
+    const indexed = {
+      key: keyOfSegment(segment),
+      file,
+      place: this.#names.placeOf(segment),
+      freshUntil: Date.now() + lifetimeMs,
+      cachedAs: url ? { url, range: rangeHeader(segment.range) } : undefined,
+    };
+    this.#index.add(indexed);
+    this.#segments.keep([indexed], true).catch(Boolean);
   }
 
-  async #fromService(segment: PlayedSegment, wait: HashesWait): Promise<FileHashes | undefined> {
+  #isCacheable({ range }: PlayedSegment): boolean {
+    const { httpCache } = this.#parts.environment;
+    return range ? httpCache === "ranges" : httpCache !== undefined;
+  }
+
+  async #seedEarlier(): Promise<void> {
+    const earlier = (await this.#index.earlier).slice(-MAX_EARLIER);
+    if (earlier.length === 0 || !maySeed(this.#parts)) return;
+    await this.#segments.keep(earlier, false);
+    for (const { place } of earlier) this.#report.offers(place);
+    if (this.#meeting.hasCompany && !this.#hasLeft) this.#sendOffers();
+  }
+
+  /** `mayBeStored`: the service then revalidates it, as the origin does for the HTTP cache. That needs no peer. */
+  async #fromService(
+    segment: PlayedSegment,
+    wait: HashesWait,
+    mayBeStored: boolean,
+  ): Promise<FileHashes | undefined> {
     const meeting = this.#meeting;
-    await meeting.wait(wait);
-    if (meeting.hasCompany && !this.#isSmall.get(segment.group)) await this.#list(segment, wait);
-    const file = this.#listed(segment);
-    if (file) void this.#stream.recent?.add(keyOfSegment(segment), file);
-    return file;
+    if (mayBeStored) wait.allowRevalidation();
+    else await meeting.wait(wait);
+    if ((mayBeStored || meeting.hasCompany) && !this.#isSmall.get(segment.group))
+      await this.#list(segment, wait);
+    return this.#listed(segment);
   }
 
   /** Gets the hashes of a segment if it can wait for them, and those of the next ones. */
@@ -214,7 +259,7 @@ export class ServiceStream implements StreamHashes {
     const wasConnected = this.#meeting.isConnected;
     await wait.forList(this.#request(segment, true));
     // The service downloads only for a viewer who has a peer.
-    if (!wasConnected && !this.#listed(segment)) {
+    if (!wasConnected && this.#meeting.hasCompany && !this.#listed(segment)) {
       await wait.for(this.#meeting.connected, CONNECT_MS);
       if (this.#meeting.isConnected && wait.listMs > 0) await wait.forList(this.#request(segment, true));
     }
@@ -278,7 +323,7 @@ export class ServiceStream implements StreamHashes {
       const listed = this.#segments.find(this.#names.listedAs(own.segment));
       if (!listed) continue;
       if (!equalBytes(listed.root, (await own.hashes()).root)) return this.#leave(own.segment.url);
-      this.#passed.add(own.segment);
+      this.#passed.add(own);
       this.#own.compared(own);
     }
   }
@@ -286,6 +331,7 @@ export class ServiceStream implements StreamHashes {
   /** The origin gives this viewer other bytes than the service. */
   #leave(url: string): void {
     if (!this.#hasLeft) this.#parts.problem(otherBytes(url));
+    this.#index.clear();
     this.close();
   }
 }

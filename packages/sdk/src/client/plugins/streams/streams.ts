@@ -3,16 +3,16 @@ import { second } from "../../../base/time.ts";
 import { placeOf } from "../../../content/segment-query.ts";
 import { within } from "../../../platform/timers.ts";
 import { parseUrl } from "../../../platform/urls.ts";
-import { manifestTimeoutMs } from "../../deadlines.ts";
+import { liveWindowMs, manifestTimeoutMs } from "../../deadlines.ts";
 import { type Serves, servedResources } from "../../manifest/manifest-index.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
 import type { LoadedSegment, Playback } from "../../playback.ts";
 import type { Hooks, SegmentSource } from "../../plugin.ts";
 import { FoundManifest } from "./found-manifest.ts";
-import { RecentSegments } from "./recent-segments.ts";
 import { ServiceStream } from "./service-stream.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
 import { notePlayed } from "./stream-parts.ts";
+import type { LastingIndex } from "./title-index.ts";
 import { notListed, UnlistedCount } from "./unlisted.ts";
 import { HashesWait, type SegmentRequest } from "./wait.ts";
 
@@ -34,6 +34,8 @@ interface Stream {
   named: OpenManifest | undefined;
   hashes: StreamHashes | undefined;
   playedAt: number;
+  /** For a live stream: ends it when its playlist has none of the segments that this page has loaded. */
+  expiry?: ReturnType<typeof setTimeout>;
 }
 
 /** Serves the segments of players. Those that the page's manifests do not list are looked up by their playlist. */
@@ -45,7 +47,6 @@ export class Streams implements Hooks, SegmentSource {
   readonly #streams = new Map<string | undefined, Stream>();
   /** By the option `exclude`, which may name a title by its playlist. */
   readonly #servesTitle: Serves;
-  #recent: RecentSegments | undefined;
   #hasReported = false;
   #isClosed = false;
 
@@ -120,9 +121,7 @@ export class Streams implements Hooks, SegmentSource {
 
   close(): void {
     this.#isClosed = true;
-    for (const { hashes } of this.#streams.values()) hashes?.close();
-    this.#streams.clear();
-    this.#recent?.close();
+    for (const stream of this.#streams.values()) this.#end(stream);
   }
 
   /** A dry run, and a page below `minViewers`, must find their swarms to learn of others. */
@@ -165,10 +164,18 @@ export class Streams implements Hooks, SegmentSource {
     for (const oldest of this.#streams.values()) {
       const isIdle = oldest.playedAt < stream.playedAt - IDLE_MS;
       if (this.#streams.size <= (isIdle ? KEPT_STREAMS : MAX_STREAMS)) break;
-      this.#streams.delete(oldest.playlist);
-      oldest.hashes?.close();
+      this.#end(oldest);
     }
+    clearTimeout(stream.expiry);
+    if (playback?.live && !this.#isClosed)
+      stream.expiry = setTimeout(() => this.#end(stream), liveWindowMs(playback));
     return stream;
+  }
+
+  #end({ playlist, hashes, expiry }: Stream): void {
+    clearTimeout(expiry);
+    this.#streams.delete(playlist);
+    hashes?.close();
   }
 
   /** An advert before the first listed segment may have started a search. It goes on if the listed one is the advert. */
@@ -200,8 +207,8 @@ export class Streams implements Hooks, SegmentSource {
     if (service && (!hashes || (hashes instanceof FoundManifest && !hashes.isOpen))) {
       hashes?.close();
       const isLive = playback?.live === true;
-      const recent = isLive ? undefined : this.#recentSegments();
-      stream.hashes = new ServiceStream({ playlist, isLive, service, recent }, this.#parts);
+      const lasting = isLive ? undefined : this.#lastingIndex;
+      stream.hashes = new ServiceStream({ playlist, isLive, service, lasting }, this.#parts);
     } else if (!hashes && playlistOf(playback)) {
       const beside = new URL("rivulet.json", playlist);
       if (session.manifests.all.some(({ file }) => file.url.split("?")[0] === beside.href)) return undefined;
@@ -212,10 +219,10 @@ export class Streams implements Hooks, SegmentSource {
     return stream.hashes;
   }
 
-  #recentSegments(): RecentSegments | undefined {
-    const { options, storage, sources } = this.#parts;
-    if (storage && !options.authHeaders) this.#recent ??= new RecentSegments(storage, sources.hasher);
-    return this.#recent;
+  get #lastingIndex(): LastingIndex | undefined {
+    const { storage, environment } = this.#parts;
+    const index = environment.segmentIndex;
+    return storage && index && { storage, index };
   }
 
   #report(error: RivuletError): void {

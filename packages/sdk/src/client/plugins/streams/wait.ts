@@ -11,12 +11,14 @@ export type SegmentRequest = PlainGet & { readonly playback: Playback };
 const MAX_WAIT_MS = 5 * second;
 /** A buffer below its floor must grow, so a segment then waits for this share of its duration at most. */
 const FILLING_SHARE = 1 / 4;
+const REVALIDATION_MS = second / 4;
 
 /** How long a segment may wait for its hashes, in all. One that playback waits for does not wait. */
 export class HashesWait {
   readonly #request: SegmentRequest;
   readonly #now: () => number;
   readonly #since: number;
+  #minListMs = 0;
 
   constructor(request: SegmentRequest, now: () => number) {
     this.#request = request;
@@ -36,8 +38,14 @@ export class HashesWait {
   /** As `leftMs`, for a segment list. An LL-HLS part waits for nothing else, but needs its list each time. */
   get listMs(): number {
     const { playback } = this.#request;
-    if (playback.partMs === undefined) return this.leftMs;
-    return segmentBudgetMs(playback) / 2 - (this.#now() - this.#since);
+    const waitedMs = this.#now() - this.#since;
+    if (playback.partMs === undefined) return Math.max(this.leftMs, this.#minListMs - waitedMs);
+    return segmentBudgetMs(playback) / 2 - waitedMs;
+  }
+
+  /** The segment may be in the store, so its list is worth a round trip even while playback waits. */
+  allowRevalidation(): void {
+    this.#minListMs = REVALIDATION_MS;
   }
 
   /** The request as it is after the wait so far. */

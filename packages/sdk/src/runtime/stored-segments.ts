@@ -1,0 +1,97 @@
+import type { ByteCache } from "../base/byte-cache.ts";
+import { concatBytes, toHex } from "../base/bytes.ts";
+import type { Geometry } from "../content/geometry.ts";
+import type { Resource } from "../content/manifest.ts";
+import type { PieceStore } from "../engine/ports.ts";
+import type { HttpCacheReader } from "../platform/origin/http-cache-reader.ts";
+import { SEGMENT } from "../platform/store/indexeddb-records.ts";
+import type { CachedRequest } from "../platform/store/segment-index.ts";
+
+interface StoredSegmentsParts {
+  readonly geometry: Geometry;
+  /** Undefined where segments are not stored whole. */
+  readonly disk: PieceStore | undefined;
+  readonly httpCache: Pick<HttpCacheReader, "read">;
+  readonly reads: SegmentReads;
+}
+
+/** Peers request a segment piece by piece, so those that were read last stay in memory. */
+export type SegmentReads = ByteCache<
+  string,
+  { readonly byteLength: number; readonly bytes: Promise<Uint8Array | undefined> }
+>;
+
+/**
+ * The whole segments of one content on disk. Each is there once: in the HTTP cache if the origin has sent it, or else as
+ * one record of the store. Pieces that 0.3.0 stored one by one, under their `name`, are read too. Nothing here is verified.
+ */
+export class StoredSegments {
+  readonly #parts: StoredSegmentsParts;
+  readonly #cached = new WeakMap<Resource, CachedRequest>();
+
+  constructor(parts: StoredSegmentsParts) {
+    this.#parts = parts;
+  }
+
+  /** The HTTP cache has the response to this request. */
+  addCached(resource: number, request: CachedRequest): void {
+    this.#cached.set(this.#parts.geometry.resource(resource), request);
+  }
+
+  /** `read`: gives a verified piece. */
+  async save(resource: number, read: (piece: number) => Promise<Uint8Array | undefined>): Promise<void> {
+    const { geometry, disk } = this.#parts;
+    const key = keyOf(geometry.resource(resource));
+    const { first, count } = geometry.piecesOf(resource);
+    if (!disk || (await disk.present([key], true)).size > 0) return disk?.touch([key]);
+    const pieces = await Promise.all(Array.from({ length: count }, (_, at) => read(first + at)));
+    if (pieces.every((piece) => piece !== undefined)) await disk.put(key, concatBytes(pieces));
+  }
+
+  /** For each piece, whether it is here. */
+  async present(pieces: readonly number[], names: readonly string[]): Promise<boolean[]> {
+    const files = pieces.map((piece) => this.#fileOf(piece));
+    const keys = new Map(Array.from(new Set(files), (file) => [file, keyOf(file)]));
+    const stored = await this.#parts.disk?.present([...keys.values(), ...names], true);
+    const isStored = (key = "") => stored?.has(key) ?? false;
+    return files.map((file, at) => this.#cached.has(file) || isStored(keys.get(file)) || isStored(names[at]));
+  }
+
+  async read(piece: number, name: string): Promise<Uint8Array | undefined> {
+    const { geometry, disk, reads } = this.#parts;
+    const { offset, length } = geometry.locate(piece);
+    const file = this.#fileOf(piece);
+    const key = keyOf(file);
+    const read = reads.get(key) ?? { byteLength: file.sizeBytes, bytes: this.#readWhole(file, key) };
+    reads.put(key, read);
+    const bytes = await read.bytes;
+    if (bytes) return bytes.subarray(offset, offset + length);
+    reads.delete(key);
+    this.#cached.delete(file);
+    return disk?.get(name);
+  }
+
+  /** The piece has failed its hash check. */
+  async delete(piece: number, name: string): Promise<void> {
+    const { disk, reads } = this.#parts;
+    const file = this.#fileOf(piece);
+    this.#cached.delete(file);
+    reads.delete(keyOf(file));
+    await Promise.all([disk?.delete(keyOf(file)), disk?.delete(name)]);
+  }
+
+  async #readWhole(file: Resource, key: string): Promise<Uint8Array | undefined> {
+    const { disk, httpCache } = this.#parts;
+    const request = this.#cached.get(file);
+    return (await disk?.get(key)) ?? (request && httpCache.read(request, file.sizeBytes));
+  }
+
+  #fileOf(piece: number): Resource {
+    const { geometry } = this.#parts;
+    return geometry.resource(geometry.resourceOf(piece));
+  }
+}
+
+function keyOf({ root }: Resource): string {
+  return SEGMENT + toHex(root);
+}

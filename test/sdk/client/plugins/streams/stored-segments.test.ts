@@ -1,0 +1,99 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { MIB } from "#sdk/base/bytes.ts";
+import { MemoryStore } from "#sdk/platform/store/memory.ts";
+import { RECHECK_MS } from "#signaling/services/manifests/digest-cache.ts";
+import { memorySegmentIndex } from "#test/support/client/memory-segment-index.ts";
+import { memoryStorage } from "#test/support/client/memory-storage.ts";
+import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "#test/support/client/stream-site.ts";
+import { storeFolder } from "#test/support/signaling/title-stage.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+
+/* These viewers have no HTTP cache, so the store keeps every segment. */
+
+const FILM = "/film/index.m3u8";
+
+async function openBrowser(t: TestContext, cacheControl: string) {
+  const folder = storeFolder(t);
+  const mapped = (origin: string) => ({ originMap: [`${origin}/film/=${folder}`] });
+  const site = await openStreamSite(t, mapped, { cacheControl });
+  function film(count?: number): TestSegment[] {
+    const segments = site.film("/film", count);
+    for (const { path, bytes } of segments) writeFileSync(join(folder, basename(path)), bytes);
+    return segments;
+  }
+  const store = Object.assign(new MemoryStore({ quotaBytes: 64 * MIB }), { close() {} });
+  const index = memorySegmentIndex();
+  const environment = { store: async () => store, storage: memoryStorage(), segmentIndex: index };
+  const open = () => site.viewer({ store: "indexeddb" }, environment);
+  /** One page's life. Its first segment does not wait for the server's welcome. */
+  async function visit(segments: readonly TestSegment[]) {
+    const { rivulet, load, play, serviceRequests } = open();
+    await load(FILM, segments.slice(0, 1));
+    await play(FILM, segments.slice(1));
+    const { storeBytes } = rivulet.stats;
+    await waitFor(() => cacheControl !== "no-cache" || store.pieces.size >= segments.length);
+    await rivulet.destroy();
+    return { stored: storeBytes / SEGMENT_BYTES, hasAsked: serviceRequests().length > 0 };
+  }
+  return { ...site, film, store, index, open, visit };
+}
+
+test("a reload takes fresh segments from the store without any request, and each is one record", async (t) => {
+  const { film, visit, copies, store, open } = await openBrowser(t, "max-age=3600");
+  const segments = film();
+  const first = open();
+  await first.load(FILM, segments);
+  await waitFor(() => store.pieces.size === segments.length);
+  await first.rivulet.destroy();
+  assert.deepEqual(await visit(segments), { stored: 7, hasAsked: false });
+  assert.deepEqual(copies(segments), [2, 1, 1, 1, 1, 1, 1, 1]);
+  const sizes = Array.from(store.pieces.values(), ({ byteLength }) => byteLength);
+  assert.deepEqual(sizes, Array(8).fill(SEGMENT_BYTES));
+});
+
+test("stale segments are revalidated, so a new broadcast under old names is not mixed with the old", async (t) => {
+  const { film, visit } = await openBrowser(t, "no-cache");
+  const segments = film();
+  assert.equal((await visit(segments)).stored, 0);
+  assert.deepEqual(await visit(segments), { stored: 7, hasAsked: true });
+  const next = film();
+  await sleep(RECHECK_MS);
+  assert.equal((await visit(next)).stored, 0);
+});
+
+for (const cacheControl of ["no-store", "private, max-age=3600"])
+  test(`segments with "${cacheControl}" do not outlive the page`, async (t) => {
+    const { film, visit, store, index } = await openBrowser(t, cacheControl);
+    const segments = film();
+    await visit(segments);
+    assert.deepEqual([(await visit(segments)).stored, store.pieces.size, index.segments.size], [0, 0, 0]);
+  });
+
+test("a page seeds what an earlier page has stored, without playing it again", async (t) => {
+  const { film, viewer, store, open } = await openBrowser(t, "max-age=3600");
+  const segments = film();
+  const first = open();
+  await first.load(FILM, segments);
+  await waitFor(() => store.pieces.size === segments.length);
+  await first.rivulet.destroy();
+  await open().load(FILM, segments.slice(-1));
+  const bob = viewer();
+  await bob.follow(FILM, segments);
+  assert.equal(bob.rivulet.stats.peerBytes, 7 * SEGMENT_BYTES);
+});
+
+test("a damaged record is replaced from the origin", async (t) => {
+  const { film, visit, store, open, copies } = await openBrowser(t, "max-age=3600");
+  const segments = film(2);
+  const first = open();
+  await first.load(FILM, segments);
+  await waitFor(() => store.pieces.size === segments.length);
+  await first.rivulet.destroy();
+  for (const bytes of store.pieces.values()) bytes.fill(0);
+  assert.equal((await visit(segments)).stored, 0);
+  assert.deepEqual(copies(segments), [2, 2]);
+});
