@@ -112,17 +112,18 @@ for (const [name, player] of Object.entries(PLAYERS)) {
 
   test(`${name}: beside a slow peer a live buffer keeps 60 % of its mean`, async (t) => {
     const visit = await openSite(t, player, true);
-    await visit(SLOW);
-    const [plain, viewer] = [await visit(), await visit('data-upload="off"')];
+    const [peer, viewer] = [await visit(SLOW), await visit('data-upload="off"')];
     await waitForStats(viewer, ({ peers }) => peers.length === 1);
-    const meanOf = async (one: Viewer) => {
-      const samples = (await samplesOf(one, 40)).filter(([played]) => played > 10);
+    const meanBetween = async (from: number, to: number) => {
+      const samples = (await samplesOf(viewer, to)).filter(([played]) => played > from && played < to);
       return samples.reduce((sum, [, buffered]) => sum + buffered, 0) / samples.length;
     };
-    const [without, withPeer] = await Promise.all([meanOf(plain), meanOf(viewer)]);
-    t.diagnostic(
-      `${withPeer} s buffered, plain ${without} s; ${(await stats(viewer)).peerBytes} bytes from the peer`,
-    );
+    const withPeer = await meanBetween(10, 34);
+    const { peerBytes } = await stats(viewer);
+    // Another page would have another latency. Alone, this one loads its segments as the plain player does.
+    await peer.page.close();
+    const without = await meanBetween(40, 48);
+    t.diagnostic(`${withPeer} s buffered, alone ${without} s; ${peerBytes} bytes from the peer`);
     assert.ok(withPeer >= 0.6 * without);
   });
 }

@@ -37,7 +37,7 @@ for (const originMs of [100, 1000, 2500])
     }
   });
 
-test("a live segment may go below the floor by what earlier ones have left above it", () => {
+test("a live segment makes up for what earlier ones have left above the floor, or taken below it", () => {
   const live = { dueInMs: 8000, durationMs: 4000, targetMs: 8000, live: true };
   const ramp = new BufferRamp();
   ramp.budgetMs(live, 200, 0);
@@ -47,4 +47,6 @@ test("a live segment may go below the floor by what earlier ones have left above
   assert.equal(ramp.budgetMs(live, 200, 64_000), spareMs + 1000);
   ramp.arrived(live, spareMs + 1000);
   assert.equal(ramp.budgetMs(live, 200, 68_000), spareMs);
+  ramp.arrived(live, spareMs + 500);
+  assert.equal(ramp.budgetMs(live, 200, 72_000), spareMs - 500);
 });

@@ -4,8 +4,11 @@ import type { Playback } from "./playback.ts";
 /** Waiting for peers never takes a VOD buffer below this share of the player's target, or below this much. */
 const VOD_SHARE = 2 / 3;
 const MAX_VOD_FLOOR_MS = 20 * second;
-/** The same for the mean of a live buffer. The rest is all the time that a segment has to reach an audience. */
-const LIVE_SHARE = 0.62;
+/**
+ * The same for the mean of a live buffer: 60 %, and a margin for the time that players take to append a segment. The rest is
+ * all the time that a segment has to reach an audience.
+ */
+const LIVE_SHARE = 0.65;
 /**
  * After the start or a seek, the buffer may reach its floor this much later than from a fast origin alone. A slow origin
  * needs long to make up for a wrong estimate, so the delay shrinks with its spare bandwidth.
@@ -28,7 +31,7 @@ export function bufferFloorMs({ targetMs = 0, durationMs = 0, live }: Playback):
  */
 export class BufferRamp {
   #requiredMs = 0;
-  /** In a live stream: what earlier segments have left above the floor, so that a late one may go below it. */
+  /** In a live stream: what earlier segments have left above the floor, or taken below it. The next ones make up for that. */
   #creditMs = 0;
   #at = 0;
   #dueInMs = Number.POSITIVE_INFINITY;
@@ -53,6 +56,7 @@ export class BufferRamp {
   arrived(playback: Playback, ms: number): void {
     const floorMs = bufferFloorMs(playback);
     const creditMs = this.#creditMs + playback.dueInMs - ms - floorMs;
-    if (playback.live) this.#creditMs = Math.max(0, Math.min(creditMs, floorMs / 2));
+    if (playback.live && playback.dueInMs > floorMs)
+      this.#creditMs = Math.max(-floorMs / 4, Math.min(creditMs, floorMs / 2));
   }
 }

@@ -158,9 +158,6 @@ function streamOf(player: DashPlayer): PlayedStream {
   );
 }
 
-/** The newest segment that a live MPD offers began one or two of its durations ago. */
-const NEWEST_AGE = 1.5;
-
 /** @throws until playback is set up. */
 function targetOf(player: DashPlayer, { customData: { request } }: DashRequest): PlayedStream | undefined {
   const { duration, mediaType, representation } = request ?? {};
@@ -170,7 +167,8 @@ function targetOf(player: DashPlayer, { customData: { request } }: DashRequest):
   const goal = (isTop ? bufferTimeAtTopQuality : bufferTimeDefault) ?? 0;
   const media = player.getVideoElement();
   const live = player.isDynamic?.() && {
-    newestStart: media.currentTime + (player.getCurrentLiveLatency?.() ?? 0) - NEWEST_AGE * duration,
+    // The newest segment is requested as soon as it is complete.
+    newestStart: media.currentTime + (player.getCurrentLiveLatency?.() ?? 0) - duration,
     window: player.getDvrWindow?.().size ?? 0,
   };
   return bufferTarget(media, { duration, goal, live });

@@ -233,7 +233,8 @@ function targetOf(player: ShakaPlayer, { segment, stream }: ShakaContext = {}): 
   return bufferTarget(media, {
     duration: end - start,
     goal,
-    live: { newestStart, window: end - range.start },
+    // Shaka extends its index by a timer, on average half a segment late.
+    live: { newestStart: newestStart + (end - start) / 2, window: end - range.start },
   });
 }
 
