@@ -48,6 +48,14 @@ test("in a large audience they wait for their whole budget, unless peers are kno
   assert.deepEqual(waits(viewer(400_000, 100_000)), [0, 0, 0, 0, 0]);
 });
 
+test("a live segment has a second deadline for a rush, which ignores the buffer floor", () => {
+  const live = { live: true, durationMs: 4000, targetMs: 9000 };
+  const { firstByteMs, inRush } = viewer(4_000_000).next(live).deadline;
+  const withoutTarget = viewer(4_000_000).next({ live: true }).deadline;
+  assert.equal(inRush?.firstByteMs, withoutTarget.firstByteMs);
+  assert.ok(firstByteMs < withoutTarget.firstByteMs);
+});
+
 test("a segment that is late or abandoned caps the estimate at the rate at which it came", () => {
   const after = (ms: number, bytes?: number) => {
     const { next, swarm } = viewer(50_000, 1_000_000);

@@ -225,6 +225,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "connect-first": [SEGMENT_DEADLINES, "«this.#count++ < JOINING_SEGMENTS»", "false", "rush"],
     "crowd-waits": ["handlers/planning.ts", "«mayBeLiveCrowd(state, open)»", "false", "rush"],
+    "no-floor-in-rush": ["handlers/segments.ts", "«state.now < firstSegmentAt + RUSH_MS»", "false", "rush"],
     "await-word": ["handlers/segments.ts", "Math.min(«MAX_WORD_WAIT_MS»", "0", "rush"],
     "buffer-before-engine": ["../client/deadlines.ts", "(«ENGINE_MARGIN» *", "0", "event"],
   },

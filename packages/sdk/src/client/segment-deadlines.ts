@@ -72,7 +72,10 @@ export class SegmentDeadlines {
     };
     const originMs = (lengthBytes * second) / originRate;
     const waits = isVideo && budgetMs > 0 && this.#waits(segment, { originMs, aloneMs }, now);
-    return { deadline: { ...deadline, ...waits }, took };
+    const inRush = segment.live && {
+      inRush: { ...segmentDeadline(this.#options, origin, earlier), ...waits },
+    };
+    return { deadline: { ...deadline, ...waits, ...inRush }, took };
   }
 
   /** `originMs`: how long a fallback takes. `aloneMs`: how long the segment would take without Rivulet. */

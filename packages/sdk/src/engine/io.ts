@@ -317,6 +317,8 @@ export interface Deadline {
   readonly peersFirstMs?: number;
   /** The minimum of `peersFirstMs` in a large live audience, where the fallbacks of joining viewers add up. */
   readonly crowdMs?: number;
+  /** The same deadline without the player's buffer floor, for a large live audience that is still joining. */
+  readonly inRush?: Deadline;
 }
 
 /** The size of a resource as the origin compresses it. Servers that compress on the fly do not state it. */

@@ -13,7 +13,7 @@ import { ban, strike } from "./connections.ts";
 import { onFileWanted } from "./file-swarms.ts";
 import { applyCompression, sampleCompression } from "./origin-encoding.ts";
 import { trustedBandwidth } from "./origin-speed.ts";
-import { onSegmentWanted, withRelayLead } from "./segments.ts";
+import { isRush, onSegmentWanted, withRelayLead } from "./segments.ts";
 import { sendInterest } from "./updates.ts";
 
 /*
@@ -21,9 +21,11 @@ import { sendInterest } from "./updates.ts";
  * planning.ts decides what is requested from whom.
  */
 
-export function onWanted(state: EngineState, want: Want): void {
-  const open = state.contents.get(want.content);
+export function onWanted(state: EngineState, given: Want): void {
+  const open = state.contents.get(given.content);
   if (!open) return;
+  const { inRush } = given.deadline;
+  const want = inRush && isRush(state, open) ? { ...given, deadline: inRush } : given;
   const { transfer } = open;
   if (transfer.geometry.hasResource(want.resource)) {
     transfer.wants.add(withRelayLead(state, open, want), state.now, trustedBandwidth(state));

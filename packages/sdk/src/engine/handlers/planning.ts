@@ -59,7 +59,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     const fetch = newId(state);
     const { resource, first, limit, whole, isOnPeers, reason } = run;
     transfer.origin.start({ ...run, fetch, at: state.now, next: first });
-    if (transfer.wants.playing) onSegmentFallback(state, transfer, resource);
+    if (transfer.wants.playing) onSegmentFallback(state, open, resource);
     state.effects.push({
       type: "fetch-origin",
       fetch,

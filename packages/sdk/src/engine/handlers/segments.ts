@@ -4,7 +4,6 @@ import type { ExpectingFrame } from "../../protocol/frames/expecting.ts";
 import type { Deadline, Want } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
-import type { ContentTransfer } from "../transfer/transfer.ts";
 
 /* Which peers get a video's segments before us, and word of those that are on their way. */
 
@@ -62,6 +61,17 @@ export function isLiveCrowd(
   return transfer.geometry.isBroadcast && members > options.maxConnections && siteGroup.name === undefined;
 }
 
+const RUSH_MS = 60 * second;
+
+/**
+ * A viewer's first minute in a large live audience, which may be joining in a rush. Early fallbacks would then fill the origin,
+ * and make segments late for all.
+ */
+export function isRush(state: EngineState, open: OpenContent): boolean {
+  const { firstSegmentAt = state.now, members = 0 } = open;
+  return state.now < firstSegmentAt + RUSH_MS && isLiveCrowd(state, open, members);
+}
+
 /** One viewer in this many does not wait for word: a single copy would take too many hops to reach a large audience. */
 const VIEWERS_PER_COPY = 64;
 const MAX_WORD_WAIT_MS = 3 * second;
@@ -106,13 +116,12 @@ export function onSegmentPiece(
 const MIN_PROMISE_MS = second / 4;
 
 /** A segment is requested from the origin. If it has waited and no peer has any of it, their promises came to nothing. */
-export function onSegmentFallback(
-  { now, peers }: EngineState,
-  { content, geometry, wants, availability, expected }: ContentTransfer,
-  resource: number,
-): void {
+export function onSegmentFallback(state: EngineState, open: OpenContent, resource: number): void {
+  const { now, peers } = state;
+  const { content, geometry, wants, availability, expected } = open.transfer;
   const { first } = geometry.piecesOf(resource);
   expected.fetching(first, now);
+  if (isRush(state, open)) return;
   for (const { want, since, cursor } of wants.ofResource(resource)) {
     const head = geometry.piecesIn(resource, cursor, want.end).first;
     if (cursor > want.start || now < since + MIN_PROMISE_MS || availability.of(head) > 0) continue;

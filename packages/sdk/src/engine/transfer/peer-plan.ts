@@ -198,7 +198,7 @@ class UnrequestedPieces {
   /** True for a begun piece of a segment that the origin will send first. On a slow link its rest would delay the segment. */
   isOvertaken(piece: number, peerMs: number): boolean {
     const { transfer, context } = this.#input;
-    const next = transfer.wants.playing ? this.#originNext(piece) : undefined;
+    const next = transfer.wants.playing && !context.isCrowd ? this.#originNext(piece) : undefined;
     if (next === undefined) return false;
     const originMs = transfer.origin.deliveryMs((piece + 1 - next) * transfer.geometry.length(next), context);
     return peerMs + COVERED_MARGIN_MS > originMs;
