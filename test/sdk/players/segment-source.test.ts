@@ -13,7 +13,10 @@ test("a player's target counts in playing time, and ends at the newest live segm
   const media = mediaAt(10, [0, 30]);
   const vod = { duration: 4, goal: 30 };
   assert.deepEqual(bufferTarget(media, vod), { durationMs: 4000, targetMs: 30_000 });
-  assert.deepEqual(bufferTarget({ ...media, playbackRate: 2 }, vod), { durationMs: 2000, targetMs: 15_000 });
+  assert.deepEqual(bufferTarget({ ...media, playbackRate: 2 }, { ...vod, goal: 600 }), {
+    durationMs: 2000,
+    targetMs: 15_000,
+  });
   assert.deepEqual(bufferTarget(media, { ...vod, live: { newestStart: 18, window: 24 } }), {
     durationMs: 4000,
     targetMs: 8000,

@@ -72,6 +72,8 @@ function playingMs({ playbackRate }: Pick<PlayingMedia, "playbackRate">, seconds
   return (seconds * second) / Math.max(1, Math.abs(playbackRate));
 }
 
+/** A higher goal does not raise the buffer floor. It is capped in media time, s, so that fast playback does not either. */
+const MAX_VOD_GOAL = 30;
 /** A short playlist must not end a page's part in the swarm between two of its requests, s. */
 const MIN_WINDOW = 10;
 
@@ -90,7 +92,7 @@ export function bufferTarget(
 ): PlayedStream {
   return {
     durationMs: playingMs(media, duration),
-    targetMs: playingMs(media, live ? Math.min(goal, live.newestStart - media.currentTime) : goal),
+    targetMs: playingMs(media, Math.min(goal, live ? live.newestStart - media.currentTime : MAX_VOD_GOAL)),
     ...(live && { windowMs: Math.max(MIN_WINDOW, live.window) * second }),
   };
 }
