@@ -66,7 +66,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "pause-prefetch": [
       "transfer/peer-plan.ts",
-      "«transfer.wants.playing && origin.count > 0»",
+      "«transfer.wants.playing && origin.isInUse(context.now)»",
       "false",
       "vod",
       "live",
