@@ -6,7 +6,8 @@ import { startSignalingServer } from "#signaling/index.ts";
 import { serve } from "#test/support/signaling/manifest-stage.ts";
 import { cdn, hashOf, storeFolder, titleStage, vod } from "#test/support/signaling/title-stage.ts";
 
-const bytesOf = (name: string) => `bytes of ${name}`;
+/** With a control character: text is no media. */
+const bytesOf = (name: string) => `\0bytes of ${name}`;
 
 /** A CDN that serves `/video/` from a folder, to those whose `token` has not expired. */
 async function signedCdn(t: TestContext) {
@@ -80,7 +81,7 @@ test("a mapped file that is replaced is hashed again, and one of another size is
   const { post, clock, warnings } = await open();
   await post(signed("ann", "0.ts"));
   writeFileSync(join(folder, "0.ts"), bytesOf("x.ts"));
-  writeFileSync(join(folder, "1.ts"), "short");
+  writeFileSync(join(folder, "1.ts"), "\0short");
   clock.pass(500);
   assert.deepEqual(Object.values(await post(signed("ann", "0.ts"))), [hashOf(bytesOf("x.ts"))]);
   assert.equal(await post(signed("ann", "1.ts")), "502 origin-map-mismatch");

@@ -2,6 +2,7 @@ import type { ManifestOptions } from "../../config/options.ts";
 import type { AllowedOrigins } from "./allowed-origins.ts";
 import type { Caches } from "./cache.ts";
 import type { Clock } from "./clock.ts";
+import type { Credentials } from "./credentials.ts";
 import type { OriginFetcher } from "./origin-fetcher.ts";
 import type { Problems } from "./problems.ts";
 import type { ManifestSigner } from "./signer.ts";
@@ -16,6 +17,7 @@ export interface CommonParts {
   readonly origins: AllowedOrigins;
   readonly problems: Problems;
   readonly fetcher: OriginFetcher;
+  readonly credentials?: Credentials;
 }
 
 export interface CachingParts extends CommonParts {

@@ -5,11 +5,10 @@ import type { CachingParts } from "./common-parts.ts";
 import type { DigestSource, Lookup, Terms, Wanted } from "./digest-source.ts";
 import type { DigestStore, StoredDigest } from "./digest-store.ts";
 import { type Failure, failed, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "./failure.ts";
-import { type Credential, OriginHabits } from "./origin-habits.ts";
+import { accept, type Credential, OriginHabits } from "./origin-habits.ts";
 import { type Digested, isSameDigest, memoryOf } from "./piece-digest.ts";
 import { withoutQuery } from "./problems.ts";
 import { contradicts, hasValidator, tagOf } from "./response-head.ts";
-import { isPage } from "./segment-rules.ts";
 
 /** The next broadcast may begin at any time, so a stream is served unchecked for no longer than this. */
 export const RECHECK_MS = second / 2;
@@ -102,7 +101,9 @@ export class DigestCache {
     const isJoining = this.#running.has(lookup.key);
     // The running one may have had stricter terms.
     const found = this.#failureOf(lookup) ?? (await run()) ?? (isJoining ? await run() : undefined);
-    const last = found?.type === "failed" && isOriginOutage(found) && this.#lastKnown(lookup);
+    // Only for this very request: a CDN may refuse a viewer with a status that looks like an outage.
+    const last =
+      found?.type === "failed" && isOriginOutage(found) && this.#fresh(lookup, Number.POSITIVE_INFINITY);
     return last ? this.#confirm(lookup, last) : found;
   }
 
@@ -142,14 +143,6 @@ export class DigestCache {
     return isCurrent && this.#parts.clock.now() - last.atMs < maxAgeMs ? last.version : undefined;
   }
 
-  /** For an outage. If it is no longer right, viewers notice and take the origin's bytes. */
-  #lastKnown(lookup: Lookup): Version | undefined {
-    const isAccepted = this.#parts.clock.now() - lookup.credential.acceptedAtMs < SEGMENT_MAX_AGE_MS;
-    return (
-      this.#fresh(lookup, Number.POSITIVE_INFINITY) ?? (isAccepted ? this.#ofVariant(lookup) : undefined)
-    );
-  }
-
   /** A recent download with a credential that is known to get the same bytes. */
   #ofVariant({ id, folder, credential }: Lookup): Version | undefined {
     const oldestMs = this.#parts.clock.now() - SEGMENT_MAX_AGE_MS;
@@ -166,6 +159,8 @@ export class DigestCache {
   async #refresh(lookup: Lookup): Promise<Digested | Failure | undefined> {
     const { source } = this.#parts;
     const { folder, credential, kind, name } = lookup;
+    const withheld = source.withheld(lookup);
+    if (withheld) return withheld;
     if (kind !== "file" && folder.isUnstable) return unstable(name);
     const found = await (source.isMapped(lookup) ? this.#fromMap(lookup) : this.#fromOrigin(lookup));
     if (!found) return undefined;
@@ -186,13 +181,7 @@ export class DigestCache {
     const { id, via, folder, name } = lookup;
     const head = options.manifestRequireToken ? undefined : await source.probe(lookup);
     if (head && "type" in head) return head;
-    // Nothing would tell a sign-in page from the file.
-    if (
-      head?.fileBytes === undefined &&
-      isPage(head?.mediaType) &&
-      !/\.(html?|json)$/.test(lookup.url.pathname)
-    )
-      return otherThanMapped(name);
+    if (head && head.fileBytes === undefined) return withoutLength(name);
     const found = await shared(this.#downloading, id, async (): Promise<Version | Failure> => {
       const [last] = this.#versions.get(id) ?? [];
       const read = await source.readMapped(lookup, last);
@@ -204,7 +193,10 @@ export class DigestCache {
       this.#versions.set(id, [version]);
       return version;
     });
-    return "type" in found || fits(lookup, found, head?.fileBytes) ? found : otherThanMapped(name);
+    if ("type" in found) return found;
+    if (!fits(lookup, found, head?.fileBytes)) return otherThanMapped(name);
+    if (head) accept(lookup.credential, name, clock.now());
+    return found;
   }
 
   async #fromOrigin(lookup: Lookup): Promise<Version | Failure | undefined> {
@@ -247,7 +239,9 @@ export class DigestCache {
     }
     const isSame =
       fits(lookup, alike, head?.fileBytes) &&
+      (!head || head.mediaType === alike.outcome.mediaType) &&
       (folder.isBlind || !(head && contradicts(alike.validators, head.validators)));
+    if (isSame && head) accept(lookup.credential, lookup.name, clock.now());
     return isSame ? alike : mayDownload ? this.#download(lookup, { own }) : undefined;
   }
 
@@ -362,5 +356,13 @@ function otherThanMapped(name: string): Failure {
   return failed(
     "origin-map-mismatch",
     `${withoutQuery(name)} has another size than its file under --origin-map. Check the mapping's prefix and target.`,
+  );
+}
+
+function withoutLength(name: string): Failure {
+  return failed(
+    "origin-map-mismatch",
+    `${withoutQuery(name)} comes without a length, so it cannot be compared with its file under --origin-map. ` +
+      "Have the CDN send Content-Length, or use --origins.",
   );
 }

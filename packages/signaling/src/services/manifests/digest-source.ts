@@ -1,11 +1,12 @@
 import type { Caller } from "./caller.ts";
 import type { CommonParts } from "./common-parts.ts";
+import { notMedia, privateName, tooShort } from "./disclosure.ts";
 import { type Failure, failed, isOutage } from "./failure.ts";
 import { folderOf } from "./naming.ts";
 import type { OriginRequest, OriginResponse } from "./origin-client.ts";
 import type { Turn } from "./origin-fetcher.ts";
 import { hashFile } from "./origin-folder.ts";
-import type { Credential, Folder } from "./origin-habits.ts";
+import { accept, type Credential, type Folder } from "./origin-habits.ts";
 import { type Hashed, PieceDigest } from "./piece-digest.ts";
 import type { Section } from "./presentation.ts";
 import { withoutQuery } from "./problems.ts";
@@ -58,14 +59,20 @@ export class DigestSource {
     this.#parts = parts;
   }
 
-  isMapped({ url }: Wanted): boolean {
+  isMapped({ url }: Pick<Wanted, "url">): boolean {
     return this.#parts.origins.mapped(url) !== undefined;
+  }
+
+  /** Set if its name alone rules it out. */
+  withheld({ url, kind }: Wanted): Failure | undefined {
+    if (kind === "file" && !this.#isPrivileged(url)) return undefined;
+    return privateName(this.#parts.origins.mapped(url)?.rest ?? url.pathname, kind !== "file");
   }
 
   /** Downloads and hashes it, unless the origin confirms `expected`. */
   async hash(lookup: Lookup, expected: Hashed | undefined): Promise<Download | Failure> {
     const found = await this.#hash(lookup, lookup.url, expected);
-    if (found.type !== "failed") lookup.credential.acceptedAtMs = this.#parts.clock.now();
+    if (found.type !== "failed") accept(lookup.credential, lookup.name, this.#parts.clock.now());
     return found;
   }
 
@@ -82,6 +89,7 @@ export class DigestSource {
         range,
         expected,
         maxBytes: options.manifestMaxResourceBytes,
+        inspect: (pieces: PieceDigest) => this.#objection(lookup, pieces),
       };
       return fetcher.run(url, { ...turnOf(free), isLight: expected !== undefined }, (onBytes) =>
         hashFile({ ...read, onBytes }),
@@ -89,6 +97,7 @@ export class DigestSource {
     }
     const found = await this.#hash(free, new URL(mapping?.url + rest), expected);
     if (found.type !== "failed") return { outcome: found.outcome, validators: found.validators };
+    if (found.code === "resource-withheld") return found;
     // The message would tell any client the internal address.
     const why = found.status ? `HTTP ${found.status}` : found.code;
     const message = `${withoutQuery(lookup.name)} cannot be read from its target in --origin-map (${why}).`;
@@ -105,10 +114,14 @@ export class DigestSource {
     if (folder.isProbeCostly && clock.now() - credential.acceptedAtMs < options.manifestMaxAgeMs)
       return undefined;
     let response = folder.lacksHead ? undefined : await this.#get(lookup, { url, probe: "HEAD" });
-    if (!response || (response.type === "failed" && isRefusedMethod(response))) {
+    // HEAD may leave out the length (RFC 9110 §9.3.2), which alone tells a mapped file from a refusal with status 200.
+    const lacksLength =
+      response?.type === "probed" && response.head.fileBytes === undefined && this.isMapped(lookup);
+    if (!response || lacksLength || (response.type === "failed" && isRefusedMethod(response))) {
       response = await this.#get(lookup, { url, probe: "GET" });
-      folder.lacksHead ||= response.type !== "failed";
-      folder.isProbeCostly ||= response.type === "ignored";
+      const isServed = response.type !== "failed" && !lacksLength;
+      folder.lacksHead ||= isServed;
+      folder.isProbeCostly ||= isServed && response.type === "ignored";
     }
     if (response.type === "failed") return response;
     if (isOtherFile(response.url, url))
@@ -116,7 +129,12 @@ export class DigestSource {
         "resource-not-media",
         `${withoutQuery(lookup.name)} redirects to another file, such as a sign-in page or a slate.`,
       );
-    credential.acceptedAtMs = clock.now();
+    // S3 sends an object as it was stored. The length is then not that of what a page gets.
+    if (response.head.coding !== "identity")
+      return failed(
+        "content-encoded",
+        `${withoutQuery(lookup.name)} is compressed despite Accept-Encoding: identity.`,
+      );
     return response.head;
   }
 
@@ -124,13 +142,9 @@ export class DigestSource {
     const { range, kind, name } = lookup;
     const validators = hasValidator(expected?.validators) ? expected?.validators : undefined;
     let pieces = new PieceDigest(undefined);
-    let start: Uint8Array | undefined;
     const receive = (head: ResponseHead) => {
       pieces = new PieceDigest(head.sizeBytes ?? range?.sizeBytes);
-      return (chunk: Uint8Array) => {
-        start ??= chunk;
-        pieces.write(chunk);
-      };
+      return (chunk: Uint8Array) => pieces.write(chunk);
     };
     const response = await this.#get(lookup, { url, range, validators, receive });
     if (response.type === "failed") return response;
@@ -147,8 +161,23 @@ export class DigestSource {
     if (kind === "live" && digest.sizeBytes < (range?.sizeBytes ?? 0))
       return failed("resource-missing", `${withoutQuery(name)} does not have this byte range yet.`);
     const outcome = { type: "digested", digest, mediaType: head.mediaType } as const;
-    const refusal = kind !== "file" && start && objectionToBytes(start, name);
-    return refusal || { type: "hashed", outcome, validators: head.validators, isElsewhere };
+    return (
+      this.#objection(lookup, pieces) ?? { type: "hashed", outcome, validators: head.validators, isElsewhere }
+    );
+  }
+
+  #objection({ url, name, kind }: Lookup, { start, sizeBytes }: PieceDigest): Failure | undefined {
+    const isPrivileged = this.#isPrivileged(url);
+    if (kind !== "file")
+      return objectionToBytes(start, name) ?? (isPrivileged ? notMedia(start, name) : undefined);
+    // Without tokens the origin has shown that it serves the file to this viewer.
+    const isUnseen = this.#parts.options.manifestRequireToken && this.isMapped({ url });
+    return isUnseen && notMedia(start, name) ? tooShort(sizeBytes, name) : undefined;
+  }
+
+  /** Whether the service may read more there than the public. */
+  #isPrivileged(url: URL): boolean {
+    return this.isMapped({ url }) || this.#parts.credentials?.get(url.origin) !== undefined;
   }
 
   #get(lookup: Lookup, request: Omit<OriginRequest, "maxBytes">): Promise<OriginResponse> {

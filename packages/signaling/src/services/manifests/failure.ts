@@ -43,6 +43,7 @@ const STATUSES = {
   "resource-missing": 404, // The origin lacks it. Correct the URL.
   "resource-too-large": 422, // A file is too large. Raise `manifestMaxResourceBytes` or `manifestMaxPlaylistBytes`.
   "resource-private": 403, // A segment has `Cache-Control: private` or `Vary`. If all viewers get the same, set `manifestSharePrivate`.
+  "resource-withheld": 403, // It is a key, a dotfile or no media, so its hash could disclose it. Give segments a media extension.
   "resource-not-media": 502, // A page came instead of a segment. For a login, set `manifestCredentials`.
   "resource-unstable": 502, // A segment has other bytes with each request. Have the packager or the CDN cache it.
   "origin-map-mismatch": 502, // The mapped file is missing, or has another size. Correct `originMap`.
@@ -98,10 +99,13 @@ export function isTransient({ code }: Failure): boolean {
   return TRANSIENT.has(code);
 }
 
-/** Whether nothing was learnt about the resource, nor about who may have it. What was known then stays valid. */
+/**
+ * Whether nothing was learnt about the resource, nor about who may have it. What was known then stays valid. A 500 may be a
+ * refusal: nginx's `auth_request` turns most of its backend's statuses into one.
+ */
 export function isOutage(failure: Failure): boolean {
-  const { status = 500 } = failure;
-  return isTransient(failure) && (status >= 500 || status === 408 || status === 429);
+  const { status = 503 } = failure;
+  return isTransient(failure) && (status > 500 || status === 408 || status === 429);
 }
 
 /** Whether the cause is the origin, so that an immediate retry is useless. */

@@ -1,8 +1,9 @@
 import { constants } from "node:fs";
 import { open, realpath, stat } from "node:fs/promises";
-import { isAbsolute, join, relative, resolve, sep } from "node:path";
+import { basename, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { badOption } from "../../config/option-names.ts";
 import { quoted } from "./allowed-origins.ts";
+import { privateName } from "./disclosure.ts";
 import { type Failure, failed } from "./failure.ts";
 import { type Hashed, PieceDigest } from "./piece-digest.ts";
 import type { ByteRange } from "./presentation.ts";
@@ -17,6 +18,8 @@ interface FileRead {
   readonly expected: Hashed | undefined;
   readonly maxBytes: number;
   readonly onBytes: (bytes: number) => void;
+  /** Called with what was read. A failure withholds its digest. */
+  readonly inspect: (pieces: PieceDigest) => Failure | undefined;
 }
 
 /** @throws RivuletError `bad-option` unless the path is a folder. */
@@ -42,6 +45,8 @@ export async function hashFile(read: FileRead): Promise<Hashed | Failure> {
     const inside = relative(root, path);
     if (inside.split(sep)[0] === ".." || isAbsolute(inside))
       return missing("is a link to a file that is not");
+    const refusal = privateName(basename(path), false);
+    if (refusal) return { ...refusal, message: `${quoted(name)} is a link to a key or a dotfile.` };
     // Opening a named pipe would otherwise block.
     const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
@@ -64,6 +69,8 @@ export async function hashFile(read: FileRead): Promise<Hashed | Failure> {
         onBytes(chunk.length);
         pieces.write(chunk);
       }
+      const objection = read.inspect(pieces);
+      if (objection) return objection;
       const outcome = { type: "digested", digest: await pieces.finish(), mediaType: undefined } as const;
       return { outcome, validators: { etag, lastModified: undefined } };
     } finally {

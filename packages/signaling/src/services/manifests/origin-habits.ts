@@ -82,8 +82,16 @@ const HABIT_MS = 10 * minute;
 export interface Credential {
   /** Credentials with the same number have been seen to get the same bytes. */
   variant: number;
-  /** When the origin last accepted it. */
+  /** When the origin last accepted it for a second file. A signature that is for one file never gets this far. */
   acceptedAtMs: number;
+  firstFile?: string;
+}
+
+/** The origin has served the file of this canonical URL. */
+export function accept(credential: Credential, name: string, nowMs: number): void {
+  const file = keyFor(name);
+  credential.firstFile ??= file;
+  if (credential.firstFile !== file) credential.acceptedAtMs = nowMs;
 }
 
 export class OriginHabits {

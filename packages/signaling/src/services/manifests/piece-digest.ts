@@ -1,5 +1,6 @@
 import { createHash, type Hash } from "node:crypto";
 import { MIN_PIECE_BYTES, merkleRoot, pieceBytesFor, type Resource } from "@rivulet/sdk/content";
+import { SNIFFED_BYTES } from "./disclosure.ts";
 import type { Failure } from "./failure.ts";
 import type { Validators } from "./response-head.ts";
 
@@ -34,6 +35,7 @@ export class PieceDigest {
   readonly #pieceBytes: number;
   readonly #hashes: Buffer[] = [];
   #sizeBytes = 0;
+  #start = Buffer.alloc(0);
   #piece: Hash = createHash("sha256");
   /** Bytes of the current piece so far. */
   #filled = 0;
@@ -43,7 +45,18 @@ export class PieceDigest {
     this.#pieceBytes = sizeBytes === undefined ? MIN_PIECE_BYTES : pieceBytesFor(sizeBytes);
   }
 
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  /** The first bytes, by which a format is recognized. */
+  get start(): Buffer {
+    return this.#start;
+  }
+
   write(chunk: Uint8Array): void {
+    if (this.#sizeBytes < SNIFFED_BYTES)
+      this.#start = Buffer.concat([this.#start, chunk.subarray(0, SNIFFED_BYTES - this.#sizeBytes)]);
     this.#sizeBytes += chunk.byteLength;
     for (let at = 0; at < chunk.byteLength; ) {
       const end = Math.min(chunk.byteLength, at + this.#pieceBytes - this.#filled);

@@ -24,6 +24,7 @@ const REPORTED: Partial<Record<FailureCode, "host" | "folder">> = {
   "range-unsupported": "host",
   "resource-not-media": "host",
   "resource-private": "host",
+  "resource-withheld": "folder",
   "resource-too-large": "folder",
   "resource-unstable": "folder",
   "origin-map-mismatch": "host",

@@ -7,6 +7,7 @@ import { within } from "./clock.ts";
 import type { CommonParts } from "./common-parts.ts";
 import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Terms, Wanted } from "./digest-source.ts";
+import { isGuessable } from "./disclosure.ts";
 import { type Failure, isOfOrigin, RETRY_MS } from "./failure.ts";
 import type { Ledger } from "./ledger.ts";
 import { folderOf } from "./naming.ts";
@@ -42,6 +43,8 @@ interface Item extends Wanted, Pick<Terms, "mayDownload" | "onBytes"> {
 interface Call {
   readonly playlist: URL;
   readonly caller: Caller;
+  /** The client has chosen the segments, not a playlist. */
+  readonly isNamed: boolean;
   /** What the response lists, as far as the origin has confirmed it by then. */
   items: readonly Item[];
   isLive: boolean;
@@ -57,7 +60,13 @@ export class SegmentLists {
 
   async listOf(request: ListRequest | NamedRequest, caller: Caller): Promise<SegmentList | Failure> {
     const { clock, options, digests } = this.#parts;
-    const call: Call = { playlist: request.playlist, caller, items: [], isLive: false };
+    const call: Call = {
+      playlist: request.playlist,
+      caller,
+      isNamed: request.type === "named",
+      items: [],
+      isLive: false,
+    };
     const work = request.type === "named" ? this.#ofNamed(request, call) : this.#ofPlaylist(request, call);
     const failure = await within(clock, Math.min(PATIENCE_MS, options.manifestPatienceMs), work);
     if (failure) return failure;
@@ -66,6 +75,8 @@ export class SegmentLists {
       const { listedAs: url, range } = item;
       const found = digests.known(item, { caller, maxAgeMs });
       if (!found || found.digest.sizeBytes === 0 || url.length > 2 * MAX_PATH_LENGTH) return [];
+      // A range may reach beyond the file's end.
+      if (call.isNamed && range && isGuessable(found.digest.sizeBytes)) return [];
       return [{ url, offset: range?.offset, mediaType: found.mediaType, ...found.digest }];
     });
     return { isLive: call.isLive, segments };
