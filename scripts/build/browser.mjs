@@ -22,11 +22,19 @@ const simplePeerStandIns = {
     ),
 };
 
-/** Media tracks, Node's stream interface, and the polling of stats that platform/webrtc/simple-peer.ts replaces. */
+/**
+ * Media tracks and their renegotiation, Node's stream interface, ICE without trickling, and the polling of stats that
+ * platform/webrtc/simple-peer.ts replaces.
+ */
 const NOT_FOR_DATA = [
   ...["addTransceiver", "addStream", "addTrack", "replaceTrack", "removeTrack", "removeStream"],
   ...["_requestMissingTransceivers", "_onTrack", "_write", "_onFinish", "getStats", "_maybeReady"],
+  ...["_onSignalingStateChange", "_onInterval", "_onChannelBufferedAmountLow", "_startIceCompleteTimeout"],
+  ...["_onChannelOpen", "address", "_debug"],
 ];
+/** Assignments to fields that only those methods read. */
+const UNUSED_FIELDS =
+  /^ +this\.((remote|local)(Address|Family|Port)|_remote(Tracks|Streams)|_senderMap|_sendersAwaitingStable|_isReactNativeWebrtc|iceCompleteTimeout|_iceCompleteTimer|_chunk|_cb) = .*$/gm;
 
 /** Empties the methods of simple-peer that a data channel never needs. A minifier keeps all methods of a class. */
 export const simplePeerForData = {
@@ -41,7 +49,7 @@ export const simplePeerForData = {
         contents = contents.replace(method, (found) => `  ${name} () {${found.replace(/[^\n]/g, "")}}`);
       }
       // Its `debug` is a stand-in that prints nothing.
-      return { contents: contents.replace(/^ +this\._debug\(.*\)$/gm, "") };
+      return { contents: contents.replace(/^ +this\._debug\(.*\)$/gm, "").replace(UNUSED_FIELDS, "") };
     }),
 };
 

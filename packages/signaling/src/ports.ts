@@ -30,6 +30,9 @@ export interface ProtocolHandler {
   refuse(connection: ConnectionId, refusal: Refusal): Outgoing[];
 }
 
+/** In place of a request's body: too much of other unfinished ones is in memory. */
+export const NO_ROOM = Symbol("no room");
+
 export interface HttpRequest {
   readonly method: string;
   /** Without the base path and the query. */
@@ -40,7 +43,7 @@ export interface HttpRequest {
   /** The client's rate-limit key; see `addressKey`. */
   readonly address: string;
   /** Undefined if it is longer, or breaks off. */
-  readonly readBody?: (maxBytes: number) => Promise<string | undefined>;
+  readonly readBody?: (maxBytes: number) => Promise<string | undefined | typeof NO_ROOM>;
 }
 
 /** An object is sent as JSON; a string or bytes need a `content-type` among the headers. */

@@ -50,7 +50,10 @@ export async function startSession(
       peer,
       secret,
       events,
-      onManifestService: (info) => offer.welcomed(info),
+      onManifestService: (info, follow) => offer.welcomed(info, follow),
+      onSegments: (message) => {
+        for (const listener of offer.listeners) listener(message);
+      },
       onNatProbeUrls: (urls) => {
         for (const hook of hooks) hook.onNatProbeUrls?.(urls);
       },

@@ -29,6 +29,7 @@ export {
 } from "./segment-list.ts";
 export {
   type CheckedSegment,
+  type FollowedTrack,
   type LoadedFolder,
   MAX_LOADED_FILES,
   MAX_SEGMENT_QUERY_BYTES,

@@ -2,6 +2,7 @@
  * The body of `POST /segments`, in which a page names the segments whose hashes it needs. The response is a segment list.
  *
  *   { "viewer": "…", "title"?: "…", "live"?: true, "connected"?: true, "waiting"?: true, "token"?: "auth",
+ *     "follow"?: { "track": "https://cdn.example/video/s*.m4s", "group": "video" },
  *     "check"?: { "url": …, "range"?: …, "root": <base64url>, "optional"?: true },
  *     "wanted": [ { "url": "https://cdn.example/video/7.m4s", "range"?: { "offset": 4096, "sizeBytes": 150000 } }, … ],
  *     "loaded": [ { "folder": "https://cdn.example/video/", "files": ["6.m4s"], "originBytes": 150000, "peerBytes": 0 }, … ] }
@@ -16,6 +17,7 @@ export interface SegmentQuery {
   readonly connected?: boolean | undefined;
   /** The player waits for the first of `wanted`. */
   readonly waiting?: boolean | undefined;
+  readonly follow?: FollowedTrack | undefined;
   readonly check?: CheckedSegment | undefined;
   /** In playback order. */
   readonly wanted: readonly NamedSegment[];
@@ -23,6 +25,14 @@ export interface SegmentQuery {
   readonly loaded: readonly LoadedFolder[];
   /** The name of a parameter that seems to keep viewers apart, for the server's log. */
   readonly token?: string | undefined;
+}
+
+/** A live track whose next hashes the page wants by its WebSocket. */
+export interface FollowedTrack {
+  /** The canonical URL of its segments, with `*` for the number that advances. */
+  readonly track: string;
+  /** It replaces the playlist's earlier track of this group. */
+  readonly group: string;
 }
 
 /** A segment as a player requests it. */

@@ -2,7 +2,6 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { SignalErrorCode } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../config/options.ts";
 import { PageOriginList } from "../config/page-origin.ts";
-import { CountMap } from "../maps.ts";
 import { addressGroup, addressKey, TrustedProxies } from "./client-address.ts";
 import type { Caller } from "./permissions.ts";
 import {
@@ -10,7 +9,6 @@ import {
   type Allowances,
   addressAllowances,
   type ConnectRefusal,
-  type LimitScale,
   tokenAllowances,
   UNSCALED,
 } from "./rate-limits.ts";
@@ -136,70 +134,5 @@ export class Admission {
     const region = regionHeader === undefined ? undefined : headers[regionHeader.toLowerCase()];
     const text = region?.toString().trim() ?? "";
     return text === "" || text.length > MAX_REGION_LENGTH ? undefined : text;
-  }
-}
-
-/** Sockets for handshakes, health checks and manifests, in addition to WebSockets: of one address, and of all. */
-const ADDRESS_HEADROOM = 16;
-const HEADROOM = 64;
-
-interface SocketGuardParts {
-  readonly maxConnections: number;
-  /** Undefined: no limit for one address. */
-  readonly maxConnectionsPerAddress: number | undefined;
-  readonly scaleOf?: LimitScale;
-  /** Closes the sockets that are only kept open for a next request. */
-  readonly closeIdle: () => void;
-}
-
-/** The parts of Node's TCP socket that are used here. */
-export interface GuardedSocket {
-  readonly remoteAddress?: string | undefined;
-  destroy(): unknown;
-  on(event: "close", listener: () => void): unknown;
-}
-
-/**
- * Bounds the TCP sockets of one address. `Admission` counts only requests for a WebSocket, so a client that opens
- * sockets and sends no request could otherwise take all that the server accepts. Idle sockets are kept until half of
- * the headroom is used.
- */
-export class SocketGuard {
-  /** The number of sockets that the server accepts in all. */
-  readonly most: number;
-  readonly #mostOf: (address: string) => number;
-  readonly #closeIdle: () => void;
-  readonly #open = new CountMap();
-  #sockets = 0;
-
-  constructor({ maxConnections, maxConnectionsPerAddress, scaleOf = UNSCALED, closeIdle }: SocketGuardParts) {
-    this.most = maxConnections + HEADROOM;
-    this.#mostOf = (address) =>
-      (maxConnectionsPerAddress ?? Number.POSITIVE_INFINITY) * scaleOf(address) + ADDRESS_HEADROOM;
-    this.#closeIdle = closeIdle;
-  }
-
-  /** Addresses with an open socket. */
-  get addresses(): number {
-    return this.#open.size;
-  }
-
-  admit(socket: GuardedSocket): void {
-    const address = addressKey(socket.remoteAddress ?? "");
-    const open = this.#open.of(address);
-    const mostOfAddress = this.#mostOf(address);
-    if (open >= mostOfAddress) {
-      socket.destroy();
-      return;
-    }
-    this.#open.add(address);
-    this.#sockets += 1;
-    const isNearlyFull =
-      open + 1 > mostOfAddress - ADDRESS_HEADROOM / 2 || this.#sockets > this.most - HEADROOM / 2;
-    if (isNearlyFull) this.#closeIdle();
-    socket.on("close", () => {
-      this.#sockets -= 1;
-      this.#open.add(address, -1);
-    });
   }
 }

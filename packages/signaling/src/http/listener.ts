@@ -4,8 +4,9 @@ import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer, Server as TlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { minute, RivuletError, second } from "@rivulet/sdk/protocol";
-import { type Admission, SocketGuard } from "../admission/admission.ts";
+import type { Admission } from "../admission/admission.ts";
 import type { LimitScale } from "../admission/rate-limits.ts";
+import { SocketGuard } from "../admission/socket-guard.ts";
 import type { SignalingOptions } from "../config/assemble.ts";
 import { badOption } from "../config/option-names.ts";
 import type { Connections } from "../connections.ts";
@@ -28,6 +29,8 @@ const HTTP_LIMITS = {
 };
 /** Closes plain HTTP connections that are silent for this long. A manifest may take almost as long. */
 const SILENCE_MS = 75 * second;
+/** Connections that wait to be accepted, as far as the system allows. Beyond Node's 511, a crowd's would be retried after seconds. */
+const BACKLOG = 8192;
 const RENEWAL_CHECK_MS = minute;
 
 type TlsPair = ReturnType<typeof readTlsPair>;
@@ -59,11 +62,12 @@ export class SignalingListener {
       createTlsServer({ ...limits, ...pair, handshakeTimeout: HANDSHAKE_TIMEOUT_MS });
     const server: Server = this.#withCertificate(overTls) ?? createServer(limits);
     this.#server = server;
-    server.on("request", (request, response) => routes.respond(request, response));
     // Besides its WebSocket, a viewer requests segment lists for audio and video.
-    const socketsPerClient = options.origins.length > 0 ? 3 : 1;
+    const hasLists = options.origins.length + options.originMap.length > 0;
+    const socketsPerClient = hasLists ? 3 : 1;
     const guard = new SocketGuard({
-      maxConnections: options.maxConnections,
+      // A full server still has to take those requests.
+      maxConnections: Math.ceil(options.maxConnections * (hasLists ? 1.25 : 1)),
       // Behind a proxy all sockets have the proxy's address.
       maxConnectionsPerAddress:
         options.trustProxy.length === 0 ? options.maxConnectionsPerAddress * socketsPerClient : undefined,
@@ -73,7 +77,14 @@ export class SignalingListener {
     server.maxConnections = guard.most;
     server.setTimeout(SILENCE_MS);
     server.on("connection", (socket: Socket) => guard.admit(socket));
+    server.on("request", (request, response) => {
+      const { socket } = request;
+      guard.busy(socket);
+      response.on("finish", () => guard.idle(socket));
+      routes.respond(request, response);
+    });
     server.on("upgrade", (request, socket, head) => {
+      guard.busy(request.socket);
       if (asksForWebSocket(request)) void webSockets.upgrade(request, socket, head);
       else routes.respondWithoutUpgrade(request);
     });
@@ -87,7 +98,7 @@ export class SignalingListener {
     const { options, runtime, clients, connections } = this.#parts;
     const { port, host, heartbeatMs } = options;
     const server = this.#server;
-    await once(server.listen({ port, host }), "listening").catch((cause: Error) => {
+    await once(server.listen({ port, host, backlog: BACKLOG }), "listening").catch((cause: Error) => {
       const message = `Cannot listen on ${host}:${port}: ${cause.message}.`;
       throw new RivuletError("connection-failed", message, { cause });
     });

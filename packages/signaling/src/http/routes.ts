@@ -1,5 +1,6 @@
 import { type IncomingMessage, ServerResponse, STATUS_CODES } from "node:http";
 import type { Admission } from "../admission/admission.ts";
+import type { LimitScale } from "../admission/rate-limits.ts";
 import type { SignalingOptions } from "../config/options.ts";
 import { pathOf, rawQueryOf } from "../config/request-target.ts";
 import type { Protocol, ServerStats } from "../monitoring/counts.ts";
@@ -10,9 +11,11 @@ import type { HttpRequest, HttpResponse } from "../ports.ts";
 import type { ProtocolParts } from "../service.ts";
 import { destroyOnError } from "./client-socket.ts";
 import type { OperatorToken } from "./operator-token.ts";
+import { RequestBodies } from "./request-bodies.ts";
 
 interface RoutesParts extends ProtocolParts {
   readonly admission: Admission;
+  readonly scaleOf: LimitScale;
   readonly operatorToken: OperatorToken;
   readonly stats: () => ServerStats;
   readonly summary: () => SignalingStats;
@@ -22,11 +25,13 @@ interface RoutesParts extends ProtocolParts {
 export class Routes {
   readonly #parts: RoutesParts;
   readonly #metrics: Metrics;
+  readonly #bodies: RequestBodies;
   readonly #open = new Set<ServerResponse>();
   #hasWarned = false;
 
   constructor(parts: RoutesParts) {
     this.#parts = parts;
+    this.#bodies = new RequestBodies(parts.scaleOf);
     this.#metrics = new Metrics(parts.stats, () =>
       parts.services.all.flatMap((one) => one.metrics?.() ?? []),
     );
@@ -89,7 +94,7 @@ export class Routes {
     const { method = "", url = "", headers, socket } = incoming;
     const path = pathOf(url, options.basePath);
     const { address } = admission.arrivalOf(socket.remoteAddress, headers);
-    const readBody = (maxBytes: number) => textOf(incoming, maxBytes);
+    const readBody = (maxBytes: number) => this.#bodies.read(incoming, address, maxBytes);
     const request = { method, path, query: rawQueryOf(url), headers, address, readBody };
     if (protocolAt(path, options)) return unlessGet(request) ?? UPGRADE_REQUIRED;
     if (path === "/healthz") return unlessGet(request) ?? liveness(summary());
@@ -147,22 +152,6 @@ export function responseHeaders(reply: HttpResponse): Record<string, string> {
     "cache-control": "no-store",
     ...reply.headers,
   };
-}
-
-/** A request's body. Undefined if it is longer, or breaks off. */
-function textOf(request: IncomingMessage, maxBytes: number): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    if (request.destroyed) return resolve(undefined);
-    request.on("data", (chunk: Buffer) => {
-      bytes += chunk.length;
-      if (bytes > maxBytes) resolve(undefined);
-      else chunks.push(chunk);
-    });
-    request.on("end", () => resolve(Buffer.concat(chunks).toString()));
-    request.on("close", () => resolve(undefined));
-  });
 }
 
 /** Whether a WebSocket is among the protocols that the client offers to upgrade to (RFC 6455 §4.2.1). */

@@ -133,13 +133,15 @@ test("removing an ignored part of a path does not lead out of a mapping", async 
   assert.equal(await post(signed("ann", "/s-1../admin/0.ts")), "403 resource-origin-not-allowed");
 });
 
-test("a mapped segment that is hashed is listed beyond the byte budget", async (t) => {
+test("reading a mapped folder spends the byte budget of one address, and not that of all", async (t) => {
   const { origin, folder } = await signedCdn(t);
   const { post } = await titleStage(t, [], {
     originMap: [`${origin.url}/video/=${folder}`],
     manifestBytesPerHour: 1,
+    manifestAddressBytesPerHour: 1,
   });
   await post(signed("ann", "0.ts"));
-  assert.deepEqual(Object.keys(await post(signed("bob", "0.ts"))), signed("bob", "0.ts"));
-  assert.equal(await post(signed("bob", "1.ts")), "503 too-many-bytes");
+  assert.deepEqual(Object.keys(await post(["/video/0.ts?token=bob&n=1"])), ["/video/0.ts?token=bob&n=1"]);
+  assert.equal(await post(signed("bob", "1.ts")), "429 too-many-bytes-from-address");
+  assert.deepEqual(Object.keys(await post(signed("bob", "1.ts"), { address: "b" })), signed("bob", "1.ts"));
 });

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FetchAllowance } from "#signaling/admission/rate-limits.ts";
 import { byteCache } from "#signaling/services/manifests/cache.ts";
-import { FetchSlots } from "#signaling/services/manifests/fetch-slots.ts";
 
 test("the cache counts keys and overhead, and a value that exceeds it evicts nothing else", () => {
   const cache = byteCache<number>(3500.25, (bytes) => bytes);
@@ -37,29 +36,4 @@ test("however many addresses there are, they cost bounded memory, and those with
   assert.equal(allowance.take("greedy", 6, 5000), false);
   for (let n = 0; n < 30_000; n++) allowance.take(String(n), 1, 5000);
   assert.equal(allowance.addresses, 10_000);
-});
-
-test("urgent fetches come before those that have waited longer, each in its order, and a failure frees its place", async () => {
-  const slots = new FetchSlots({ concurrent: 1, queued: 4 });
-  const order: string[] = [];
-  let release = () => {};
-  const first = slots.run(
-    () =>
-      new Promise<void>((_resolve, reject) => {
-        release = () => reject(new Error("failed"));
-      }),
-  );
-  const work = (name: string) => async () => void order.push(name);
-  const others = [
-    slots.run(work("a")),
-    slots.run(work("urgent b"), true),
-    slots.run(work("c")),
-    slots.run(work("urgent d"), true),
-  ];
-  assert.deepEqual([slots.run(work("e")), slots.running, slots.waiting], [undefined, 1, 4]);
-  release();
-  await assert.rejects(first ?? Promise.resolve());
-  await Promise.all(others);
-  assert.deepEqual(order, ["urgent b", "urgent d", "a", "c"]);
-  assert.deepEqual([slots.running, slots.waiting], [0, 0]);
 });

@@ -151,7 +151,7 @@ test("a limited number of fetches run, a limited number wait, and further ones a
   const options = { manifestConcurrentFetches: 2, manifestMaxQueuedFetches: 1 };
   const files = { "/1": "1", "/2": "2", "/3": "3", "/4": "4" };
   const { ask, service, origin } = await stage(t, { files, options, origin: { latencyMs: 100 } });
-  const asked = ["/1", "/2", "/3", "/4"].map((name) => ask([name]));
+  const asked = ["/1", "/2", "/3", "/4"].map((name) => ask([name], { address: name }));
   await waitFor(() => service.load().fetchesRunning > 0);
   assert.deepEqual([service.load().fetchesRunning, service.load().fetchesWaiting], [2, 1]);
   const statuses = (await Promise.all(asked)).map(({ status }) => status);

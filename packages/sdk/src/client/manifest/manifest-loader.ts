@@ -136,7 +136,7 @@ export async function downloadManifest({
 }
 
 /** An Ed25519 signature (RFC 8032) of `CONTEXT` and the manifest's bytes, as base64url. */
-const SIGNATURE_HEADER = "rivulet-signature";
+export const SIGNATURE_HEADER = "rivulet-signature";
 
 /** Keeps a signature that was made for another purpose from counting for a manifest. */
 const CONTEXT = "rivulet manifest 1\n";

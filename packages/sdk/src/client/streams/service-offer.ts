@@ -1,6 +1,6 @@
 import { canonicalUrl } from "../../content/stream-urls.ts";
 import { deferred } from "../../platform/timers.ts";
-import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+import type { ManifestServiceInfo, SegmentsMessage } from "../../protocol/signaling/index.ts";
 
 /** The URL of one of the manifest service's routes, on the signaling server's host. */
 export function serviceUrl(signal: string, path: string, query: Record<string, string>): string {
@@ -11,6 +11,10 @@ export function serviceUrl(signal: string, path: string, query: Record<string, s
 
 /** What the signaling server has said about its manifest service. */
 export class ServiceOffer {
+  /** Of the segment lists that the server pushes. */
+  readonly listeners = new Set<(message: SegmentsMessage) => void>();
+  /** Sends a segment list's ticket by the latest connection. */
+  follow: ((ticket: string) => void) | undefined;
   readonly #heard = deferred();
   #info: ManifestServiceInfo | undefined;
   #isPending = true;
@@ -33,8 +37,9 @@ export class ServiceOffer {
     return info.exclude.some((prefix) => below.startsWith(canonicalUrl(info)(prefix).replace(/\/?$/, "/")));
   }
 
-  welcomed(info: ManifestServiceInfo | undefined): void {
+  welcomed(info: ManifestServiceInfo | undefined, follow?: (ticket: string) => void): void {
     this.#info = info;
+    this.follow = follow;
     this.expectNone();
   }
 

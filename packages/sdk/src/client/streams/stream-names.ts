@@ -18,19 +18,13 @@ export class StreamNames {
   readonly canonical: (url: string) => string;
   readonly #atService: (url: string) => string;
   readonly #byService: (url: string) => string;
-  readonly #isNamed: boolean;
 
-  constructor(
-    playlist: string,
-    service: IgnoreRules & { readonly named?: boolean },
-    options: CheckedOptions,
-  ) {
+  constructor(playlist: string, service: IgnoreRules, options: CheckedOptions) {
     const { mediaQuery, streamId } = options;
     const byService = canonicalUrl(service);
     const { title, canonical } = canonicalNames(playlist, service, options);
     this.canonical = canonical;
     this.#byService = byService;
-    this.#isNamed = service.named === true;
     // With `match`, a signature may select the bytes.
     this.#atService = mediaQuery === "match" ? keyOf : byService;
     this.ownTitle = ownName(streamId, playlist);
@@ -42,9 +36,9 @@ export class StreamNames {
     return segmentUrl(this.#atService(url), range);
   }
 
-  /** The keys under which the service may list a segment. An older one leaves the signature out. */
+  /** The keys under which the service may list a segment. Pushed lists and older servers leave the signature out. */
   listedAs(segment: PlayedSegment): string[] {
-    return [keyOfSegment(segment), ...(this.#isNamed ? [] : [this.pathOf(segment)])];
+    return [keyOfSegment(segment), this.pathOf(segment)];
   }
 
   /** Where the service's ledger keeps a segment. */

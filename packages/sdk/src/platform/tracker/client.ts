@@ -12,6 +12,7 @@ import {
   type ManifestServiceInfo,
   type PongMessage,
   type ReportMessage,
+  type SegmentsMessage,
   type ServerMessage,
   type UnreachableCause,
   type WelcomeMessage,
@@ -34,7 +35,11 @@ export interface TrackerClientOptions extends TrackerTarget {
   /** Called with `onIceServers`. Undefined: the server's STUN has no second port. */
   readonly onNatProbeUrls?: (urls: readonly string[] | undefined) => void;
   /** Called with each welcome, before `onUp`. Undefined: the server has no manifest service. */
-  readonly onManifestService?: (manifests: ManifestServiceInfo | undefined) => void;
+  readonly onManifestService?: (
+    manifests: ManifestServiceInfo | undefined,
+    follow: (ticket: string) => void,
+  ) => void;
+  readonly onSegments?: (message: SegmentsMessage) => void;
   /** Called with each welcome of a server that takes reports, before `onUp`. */
   readonly onReportChannel?: (channel: ReportChannel) => void;
   readonly random: Random;
@@ -166,7 +171,9 @@ export class TrackerClient implements Tracker {
       events: {
         onReached: () => events.onReached(),
         onWelcome: ({ manifests, guard, policy = OPEN_POLICY, reportMs }) => {
-          this.#options.onManifestService?.(manifests);
+          this.#options.onManifestService?.(manifests, (ticket) => {
+            if (connection.isUp) connection.send({ type: "follow", ticket });
+          });
           events.onGuard?.(guard);
           events.onPolicy?.(policy);
           if (reportMs) this.#options.onReportChannel?.(reportChannel(connection, reportMs));
@@ -225,6 +232,7 @@ export class TrackerClient implements Tracker {
     if (message.type === "introduce") return events.onIntroduction(message);
     if (message.type === "policy") return events.onPolicy?.(message.policy);
     if (message.type === "vouched") return events.onVouched?.(message);
+    if (message.type === "segments") return this.#options.onSegments?.(message);
     if (message.type === "peers") {
       const { content, peers, intervalMs, members, siteGroup } = message;
       events.onSiteGroup?.(siteGroup);

@@ -2,6 +2,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { type AnnounceMessage, decodeAnnounceMessage } from "./announce.ts";
 import { type CodeClientMessage, decodeCodeClientMessage } from "./code.ts";
 import { Fields } from "./fields.ts";
+import { decodeFollowMessage, type FollowMessage } from "./follow.ts";
 import { decodeHelloMessage, type HelloMessage } from "./hello.ts";
 import { checkSignalSize, decodeIntroduceMessage, type IntroduceMessage } from "./introduce.ts";
 import { decodeLeaveMessage, type LeaveMessage } from "./leave.ts";
@@ -19,6 +20,7 @@ export type ClientMessage =
   | PingMessage
   | ReportMessage
   | VouchMessage
+  | FollowMessage
   | CodeClientMessage;
 
 /** @throws RivuletError `message-too-large` for an `introduce` whose signal no server would accept. */
@@ -49,6 +51,8 @@ export function decodeClientMessage(text: string, maxBytes = MAX_SIGNAL_MESSAGE_
       return decodeReportMessage(fields);
     case "vouch":
       return decodeVouchMessage(fields);
+    case "follow":
+      return decodeFollowMessage(fields);
     case "code-open":
     case "code-guess":
     case "code-data":

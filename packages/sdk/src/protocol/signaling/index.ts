@@ -19,6 +19,7 @@ export {
   type SignalCloseReason,
   type SignalErrorCode,
 } from "./error.ts";
+export type { FollowMessage, SegmentsMessage } from "./follow.ts";
 export type { HelloMessage } from "./hello.ts";
 export type { IceHandout, IceMessage, IceServer } from "./ice.ts";
 export type { IntroducedMessage, IntroduceMessage, SignalData } from "./introduce.ts";

@@ -2,6 +2,7 @@ import { RivuletError } from "../../base/errors.ts";
 import type { CodeServerMessage } from "./code.ts";
 import { decodeErrorMessage, type ErrorMessage } from "./error.ts";
 import { Fields } from "./fields.ts";
+import { decodeSegmentsMessage, type SegmentsMessage } from "./follow.ts";
 import { decodeIceMessage, type IceMessage } from "./ice.ts";
 import { decodeIntroducedMessage, type IntroducedMessage } from "./introduce.ts";
 import { MAX_SIGNAL_MESSAGE_BYTES } from "./limits.ts";
@@ -20,6 +21,7 @@ export type ServerMessage =
   | PongMessage
   | PolicyMessage
   | VouchedMessage
+  | SegmentsMessage
   | ErrorMessage;
 
 export function encodeServerMessage(message: ServerMessage | CodeServerMessage): string {
@@ -48,6 +50,8 @@ export function decodeServerMessage(text: string, maxBytes = MAX_SIGNAL_MESSAGE_
       return decodePolicyMessage(fields);
     case "vouched":
       return decodeVouchedMessage(fields);
+    case "segments":
+      return decodeSegmentsMessage(fields);
     case "error":
       return decodeErrorMessage(fields);
     default:

@@ -9,7 +9,7 @@ import { decodeSitePolicy, type SitePolicy } from "./policy.ts";
  *   { "type": "welcome", "version": 1, "heartbeatMs": 25000, "ice"?: { … }, "guard"?: { "expiresInMs": 3600000 },
  *     "policy"?: { … }, "reportMs"?: 15000, "codes"?: true,
  *     "manifests"?: { "origins": ["https://cdn.example"], "ignoreQuery": ["auth"], "ignorePath": ["/s-[^/]+"],
- *                     "named"?: true, "exclude"?: ["https://cdn.example/private/"] } }
+ *                     "named"?: true, "mapped"?: true, "exclude"?: ["https://cdn.example/private/"] } }
  */
 export interface WelcomeMessage {
   readonly type: "welcome";
@@ -44,6 +44,8 @@ export interface ManifestServiceInfo {
   readonly ignorePath: readonly string[];
   /** The service takes `POST /segments`. */
   readonly named?: boolean;
+  /** It reads only from an origin map, so any process of a cluster can take that request. */
+  readonly mapped?: boolean;
   /** URL prefixes of the playlists and segments that are not to be shared. */
   readonly exclude?: readonly string[];
 }
@@ -74,6 +76,7 @@ function decodeServiceInfo(value: unknown): ManifestServiceInfo {
     ignoreQuery: list("ignoreQuery"),
     ignorePath: list("ignorePath"),
     ...fields.maybe("named", (named) => named === true),
+    ...fields.maybe("mapped", (mapped) => mapped === true),
     ...fields.maybe("exclude", () => list("exclude")),
   };
 }

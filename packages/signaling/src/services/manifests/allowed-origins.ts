@@ -3,12 +3,22 @@ import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import type { OriginMapping } from "../../config/origin-mapping.ts";
 import { type Failure, failed } from "./failure.ts";
 
+/** A public URL below a prefix of `--origin-map`. */
+export interface Mapped {
+  readonly mapping: OriginMapping;
+  /** Of its canonical form. */
+  readonly rest: string;
+}
+
 /** The operator's allowlist against SSRF. Nothing else is ever fetched. */
 export class AllowedOrigins {
   readonly #origins: ReadonlySet<string>;
   /** The longest prefix first. */
   readonly #mappings: readonly OriginMapping[];
+  readonly #canonicalPrefixes: readonly string[];
   readonly #canonical: (url: string) => string;
+  /** A request needs it several times, and a canonical form is costly. */
+  readonly #mapped = new WeakMap<URL, Mapped | undefined>();
 
   /** `origins`: as `URL.origin` writes them. `canonical`: see `canonicalizer`. */
   constructor(
@@ -18,26 +28,40 @@ export class AllowedOrigins {
   ) {
     this.#origins = new Set(origins);
     this.#mappings = [...mappings].sort((a, b) => b.prefix.length - a.prefix.length);
+    this.#canonicalPrefixes = this.#mappings.map(({ prefix }) => canonical(prefix));
     this.#canonical = canonical;
   }
 
-  /** The mapping that a public URL is below, and the rest of its canonical form. */
-  mapped(url: URL): { readonly mapping: OriginMapping; readonly rest: string } | undefined {
-    if (this.#mappings.length === 0 || mayLeaveFolder(url.pathname)) return undefined;
-    const name = this.#canonical(url.href);
-    // Removing an ignored part can form a `..`.
-    if (mayLeaveFolder(name.replace(/\?.*/s, ""))) return undefined;
-    for (const mapping of this.#mappings) {
-      const prefix = this.#canonical(mapping.prefix);
-      if (name.startsWith(prefix)) return { mapping, rest: name.slice(prefix.length) };
-    }
-    return undefined;
+  /** True where nothing is downloaded from a public origin. */
+  get areAllMapped(): boolean {
+    return this.#origins.size === 0;
+  }
+
+  /** The URL must not be changed afterwards. */
+  mapped(url: URL): Mapped | undefined {
+    if (this.#mappings.length === 0) return undefined;
+    if (!this.#mapped.has(url)) this.#mapped.set(url, this.#findMapping(url));
+    return this.#mapped.get(url);
   }
 
   /** Whether the operator has named this place in a mapping, on either side. It may then have a private address. */
   isNamedInMap(url: URL): boolean {
-    const isTarget = (one: OriginMapping) => one.type === "url" && url.href.startsWith(one.url);
-    return this.mapped(url) !== undefined || (this.#mappings.some(isTarget) && !mayLeaveFolder(url.pathname));
+    return this.mapped(url) !== undefined || this.#targetOf(url) !== undefined;
+  }
+
+  #findMapping(url: URL): Mapped | undefined {
+    if (mayLeaveFolder(url.pathname)) return undefined;
+    const name = this.#canonical(url.href);
+    // Removing an ignored part can form a `..`.
+    if (mayLeaveFolder(name.replace(/\?.*/s, ""))) return undefined;
+    const at = this.#canonicalPrefixes.findIndex((prefix) => name.startsWith(prefix));
+    const mapping = this.#mappings[at];
+    return mapping && { mapping, rest: name.slice(this.#canonicalPrefixes[at]?.length) };
+  }
+
+  #targetOf(url: URL): OriginMapping | undefined {
+    if (mayLeaveFolder(url.pathname)) return undefined;
+    return this.#mappings.find((one) => one.type === "url" && url.href.startsWith(one.url));
   }
 
   /** Reads a URL, absolute or relative to another, without its fragment. */
@@ -46,6 +70,20 @@ export class AllowedOrigins {
       return failed("url-malformed", `${quoted(text)} is not an absolute URL.`);
     const url = new URL(text, relativeTo);
     url.hash = "";
+    return this.check(url);
+  }
+
+  /** As `read`, for the target of a redirect. One from a mapping's target may also stay within that target. */
+  redirected(location: string, from: URL): AllowedUrl | Failure {
+    const read = this.read(location, from);
+    if (read.type === "allowed" || read.code !== "resource-origin-not-allowed") return read;
+    const url = new URL(location, from);
+    const target = this.#targetOf(from);
+    return target && target === this.#targetOf(url) ? { type: "allowed", url } : read;
+  }
+
+  /** As `read`, for a URL without a fragment. */
+  check(url: URL): AllowedUrl | Failure {
     if (url.username !== "" || url.password !== "")
       return failed("url-malformed", "A URL must not contain a user name or a password.");
     if (this.#origins.has(url.origin) || this.mapped(url)) return { type: "allowed", url };

@@ -11,6 +11,7 @@ import { DigestSource } from "./digest-source.ts";
 import { DigestStore, MIN_STORE_BYTES } from "./digest-store.ts";
 import { FileManifests } from "./file-manifests.ts";
 import { Ledger } from "./ledger.ts";
+import { LiveTracks, type PushedSegment } from "./live-tracks.ts";
 import { canonicalizer } from "./naming.ts";
 import { OriginClient } from "./origin-client.ts";
 import { OriginFetcher } from "./origin-fetcher.ts";
@@ -22,6 +23,7 @@ import { type Resolve, systemResolve } from "./resolve.ts";
 import { SegmentLists } from "./segment-lists.ts";
 import type { ManifestSigner } from "./signer.ts";
 import { StreamManifests } from "./streams.ts";
+import { Tickets } from "./tickets.ts";
 
 export interface AssemblyParts {
   /** Origins whose resources may be fetched, as `URL.origin` writes them. */
@@ -39,6 +41,7 @@ export interface AssemblyParts {
   readonly credentials?: Credentials;
   /** For the option `manifestRequireToken`. */
   readonly tokens?: TokenVerifier;
+  readonly push?: (segment: PushedSegment) => void;
 }
 
 export type Assembly = ReturnType<typeof assemble>;
@@ -63,13 +66,15 @@ export function assemble(given: AssemblyParts) {
   // The last sixteenth is for sessions.
   const ofSegments = options.manifestSegmentCacheBytes / 16;
   const source = new DigestSource(parts);
-  const digests = new DigestCache({ ...parts, source, cacheBytes: 2 * ofManifests + 6 * ofSegments });
-  const ledger = new Ledger({ ...parts, cacheBytes: 4 * ofSegments });
-  const documents = new PlaylistDocuments({ ...parts, cacheBytes: 4 * ofSegments });
+  const digests = new DigestCache({ ...parts, source, cacheBytes: 2 * ofManifests + 5 * ofSegments });
+  const tickets = new Tickets(given.signer);
+  const liveTracks = new LiveTracks({ ...parts, digests, tickets, cacheBytes: 3 * ofSegments });
+  const ledger = new Ledger({ ...parts, cacheBytes: 3 * ofSegments });
+  const documents = new PlaylistDocuments({ ...parts, cacheBytes: 3 * ofSegments });
   const reader = new PlaylistReader({ ...parts, documents });
   const positions = new PlaylistPositions({ ...parts, reader, cacheBytes: ofSegments });
   const files = new FileManifests({ ...parts, digests, cacheBytes: ofManifests });
   const streams = new StreamManifests({ ...parts, reader, digests, files, ledger, cacheBytes: ofManifests });
-  const lists = new SegmentLists({ ...parts, reader, digests, ledger, positions });
-  return { ...parts, client, digests, ledger, documents, reader, files, streams, lists };
+  const lists = new SegmentLists({ ...parts, reader, digests, liveTracks, ledger, positions });
+  return { ...parts, client, digests, tickets, ledger, documents, reader, files, streams, lists };
 }

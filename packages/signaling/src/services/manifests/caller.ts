@@ -10,6 +10,8 @@ export interface Caller {
   readonly session?: Session | undefined;
   /** Which URLs its token allows, if the service requires one. */
   readonly allows?: ((url: string) => boolean) | undefined;
+  /** When that token expires, in ms since the epoch. */
+  readonly expiresAt?: number | undefined;
   /** Counts one fetch; a failure when the address has caused too many. */
   readonly charge: () => Failure | undefined;
 }

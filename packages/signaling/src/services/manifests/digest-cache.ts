@@ -1,38 +1,57 @@
 import { withoutPlayerParameters } from "@rivulet/sdk/content";
 import { minute, second } from "@rivulet/sdk/protocol";
-import { type ByteCache, keyFor, shared } from "./cache.ts";
+import { type ByteCache, keyFor } from "./cache.ts";
 import type { CachingParts } from "./common-parts.ts";
 import type { DigestSource, Lookup, Terms, Wanted } from "./digest-source.ts";
-import type { DigestStore, StoredDigest } from "./digest-store.ts";
+import type { DigestStore } from "./digest-store.ts";
 import { type Failure, failed, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "./failure.ts";
-import { accept, type Credential, OriginHabits } from "./origin-habits.ts";
+import { MappedVersions } from "./mapped-versions.ts";
+import { OriginHabits } from "./origin-habits.ts";
+import { OriginVersions } from "./origin-versions.ts";
 import { type Digested, isSameDigest, memoryOf } from "./piece-digest.ts";
 import { withoutQuery } from "./problems.ts";
-import { contradicts, hasValidator, tagOf } from "./response-head.ts";
+import { SharedWork, Waiters } from "./shared-work.ts";
+import { idOf, type Version, type VersionParts } from "./versions.ts";
 
 /** The next broadcast may begin at any time, so a stream is served unchecked for no longer than this. */
 export const RECHECK_MS = second / 2;
-/** Segments do not change once they are in a playlist (RFC 8216 §6.2.1), and a VOD stream has many. */
-export const SEGMENT_MAX_AGE_MS = 60 * minute;
 /** Each attempt makes such an origin begin to send the whole file. */
 const RANGE_RETRY_MS = 5 * minute;
-/** Of one name. With more, as with a watermark for each viewer, nothing can be shared anyway. */
-const MAX_VERSIONS = 4;
+/** How often a lookup waits for another's fetch before it makes its own. */
+const MAX_JOINS = 3;
 
-/** The bytes that one download had. */
-interface Version extends StoredDigest {
-  /** That of the download. Undefined for one from disk, and after a redirect to another file, which may be a slate. */
-  readonly credential?: Credential | undefined;
-  readonly hashedAtMs: number;
-  /** `Folder.changes` when it was last confirmed. */
-  changes: number;
+/** What the cache knows of one viewer's URL. */
+export interface Found {
+  readonly type: "found";
+  readonly outcome: Digested;
+  /** When the origin last accepted the URL. */
+  readonly acceptedAtMs: number;
+  /** By the file or the origin, in ms since the epoch. NaN if neither says. */
+  readonly modifiedAt: number;
+  /** The same for URLs that are known to get the same bytes. Undefined where each viewer's have to be checked. */
+  readonly variant: string | undefined;
+}
+
+/**
+ * A client chooses when it names a segment, so what the origin said then may be about an unfinished or missing one. That holds
+ * for the client's own address, until a second address has led to the same result.
+ */
+interface Finding {
+  readonly onlyFor: string | undefined;
 }
 
 /** The origin has said that one viewer's request gets this version. */
-interface Confirmation {
+interface Confirmation extends Finding {
   readonly version: Version;
+  /** Later than `acceptedAtMs` during an outage. */
   readonly atMs: number;
+  readonly acceptedAtMs: number;
   readonly changes: number;
+}
+
+interface Refusal extends Finding {
+  readonly failure: Failure;
+  readonly untilMs: number;
 }
 
 interface DigestCacheParts extends CachingParts {
@@ -42,45 +61,47 @@ interface DigestCacheParts extends CachingParts {
 
 /**
  * A shared HTTP cache that keeps digests instead of bodies. A digest is given only for a URL that the origin has accepted,
- * so a viewer whom it refuses gets none. A canonical URL only suggests which known bytes a viewer's URL may have: the origin
- * has to confirm their tag. Without tags, a signature first has to get the same bytes as the one that was used for the download.
+ * so a viewer whom it refuses gets none.
  */
 export class DigestCache {
-  readonly #parts: DigestCacheParts;
+  readonly #parts: VersionParts;
   readonly #habits: OriginHabits;
-  /** By `Lookup.id`, the newest first. */
-  readonly #versions: ByteCache<readonly Version[]>;
+  readonly #origin: OriginVersions;
+  readonly #mapped: MappedVersions;
   /** By `Lookup.key`, as the next two. So one viewer's expired signature harms no other. */
   readonly #confirmed: ByteCache<Confirmation>;
-  readonly #failures: ByteCache<{ readonly failure: Failure; readonly untilMs: number }>;
-  readonly #running = new Map<string, Promise<Digested | Failure | undefined>>();
-  /** By `Lookup.id`. */
-  readonly #downloading = new Map<string, Promise<Version | Failure>>();
+  readonly #refusals: ByteCache<Refusal>;
+  readonly #running: SharedWork<Confirmation | Failure | undefined>;
+  /** Variants are numbered anew in each process. */
+  readonly #salt = crypto.randomUUID();
   #hits = 0;
 
   constructor(parts: DigestCacheParts) {
     const { create } = parts.caches;
     const share = parts.cacheBytes / 16;
-    this.#parts = parts;
+    const onJoined = () => parts.fetcher.advance();
+    this.#parts = {
+      ...parts,
+      versions: create(6 * share, (all) => all.reduce((sum, one) => sum + memoryOf(one.outcome), 0)),
+      downloads: new SharedWork(onJoined),
+    };
     this.#habits = new OriginHabits({ ...parts, cacheBytes: 3 * share });
-    this.#versions = create(6 * share, (all) => all.reduce((sum, one) => sum + memoryOf(one.outcome), 0));
+    this.#origin = new OriginVersions({ ...this.#parts, store: parts.store, habits: this.#habits });
+    this.#mapped = new MappedVersions({ ...this.#parts, cacheBytes: share / 8 });
     this.#confirmed = create(6 * share, ({ version }) => memoryOf(version.outcome));
-    this.#failures = create(share, ({ failure }) => memoryOf(failure));
+    this.#refusals = create((7 * share) / 8, ({ failure }) => memoryOf(failure));
+    this.#running = new SharedWork(onJoined);
   }
 
-  /** How often `digestOf` needed no fetch. */
+  /** How often a lookup needed no fetch of its own. */
   get hits(): number {
     return this.#hits;
   }
 
-  /** The digest, if the origin has confirmed it for this caller within `maxAgeMs`. */
-  known(wanted: Wanted, terms: Pick<Terms, "caller" | "maxAgeMs">): Digested | undefined {
-    return this.#fresh(this.#lookUp(wanted, terms), terms.maxAgeMs)?.outcome;
-  }
-
   /** Whether it was hashed for anybody, or is being hashed. */
   has(wanted: Wanted): boolean {
-    return this.#versions.has(idOf(wanted)) || this.#downloading.has(idOf(wanted));
+    const id = idOf(wanted);
+    return this.#parts.versions.has(id) || this.#parts.downloads.has(id);
   }
 
   /** Whether `digestOf` would cause a fetch of its own now. */
@@ -90,21 +111,30 @@ export class DigestCache {
   }
 
   /** Undefined if that would take a download which the terms do not allow. Never rejects. */
-  async digestOf(wanted: Wanted, terms: Terms): Promise<Digested | Failure | undefined> {
+  async find(wanted: Wanted, terms: Terms): Promise<Found | Failure | undefined> {
     const lookup = this.#lookUp(wanted, terms);
-    const fresh = !terms.isDoubted && this.#fresh(lookup, terms.maxAgeMs);
-    if (fresh) {
-      this.#hits++;
-      return fresh.outcome;
-    }
-    const run = () => shared(this.#running, lookup.key, () => this.#refresh(lookup));
-    const isJoining = this.#running.has(lookup.key);
-    // The running one may have had stricter terms.
-    const found = this.#failureOf(lookup) ?? (await run()) ?? (isJoining ? await run() : undefined);
-    // Only for this very request: a CDN may refuse a viewer with a status that looks like an outage.
-    const last =
-      found?.type === "failed" && isOriginOutage(found) && this.#fresh(lookup, Number.POSITIVE_INFINITY);
-    return last ? this.#confirm(lookup, last) : found;
+    const result = await this.#resultOf(lookup);
+    const found = result && "type" in result ? (this.#lastKnown(lookup, result) ?? result) : result;
+    if (!found || "type" in found) return found;
+    const { version, acceptedAtMs } = found;
+    const { mapped, folder, credential } = lookup;
+    return {
+      type: "found",
+      outcome: version.outcome,
+      acceptedAtMs,
+      modifiedAt: version.modifiedAt ?? Date.parse(version.validators.lastModified ?? ""),
+      variant: mapped
+        ? "mapped"
+        : folder.varies || !version.credential
+          ? undefined
+          : `${this.#salt} ${credential.variant}`,
+    };
+  }
+
+  /** As `find`. */
+  async digestOf(wanted: Wanted, terms: Terms): Promise<Digested | Failure | undefined> {
+    const found = await this.find(wanted, terms);
+    return found?.type === "found" ? found.outcome : found;
   }
 
   /** As `digestOf`, for terms that allow any download. */
@@ -117,7 +147,7 @@ export class DigestCache {
 
   /** Forgets that a URL was refused, after the caller's session has changed. */
   retry(wanted: Wanted, terms: Terms): void {
-    this.#failures.delete(this.#lookUp(wanted, terms).key);
+    this.#refusals.delete(this.#lookUp(wanted, terms).key);
   }
 
   #lookUp(wanted: Wanted, terms: Terms): Lookup {
@@ -131,238 +161,141 @@ export class DigestCache {
       id,
       via,
       key: keyFor(id, via, site, session?.key || undefined),
-      fileKey: keyFor(wanted.kind === "file", url.href, site, session?.key || undefined),
+      fileKey: keyFor(wanted.kind === "file", range === undefined, url.href, site, session?.key || undefined),
+      mapped: this.#parts.origins.mapped(url),
+      waiters: new Waiters(terms.caller.address),
+      sinceMs: this.#parts.clock.now(),
       folder: this.#habits.folderOf(name),
       credential: this.#habits.credentialOf(url, name, terms.caller),
     };
   }
 
-  #fresh({ key, folder, kind }: Lookup, maxAgeMs: number): Version | undefined {
+  async #resultOf(lookup: Lookup): Promise<Confirmation | Failure | undefined> {
+    const { key, waiters, mapped, isDoubted, maxAgeMs } = lookup;
+    for (let joins = 0; ; joins++) {
+      const fresh = isDoubted ? undefined : this.#fresh(lookup, maxAgeMs);
+      if (
+        fresh &&
+        (!mapped || !isInFolder(lookup) || (await this.#mapped.isCurrent(mapped, fresh.version)))
+      ) {
+        this.#hits++;
+        return fresh;
+      }
+      const failure = this.#failureOf(lookup);
+      if (failure) return failure;
+      const running = joins < MAX_JOINS ? this.#running.join(key, waiters) : undefined;
+      if (!running) return this.#running.run(key, waiters, () => this.#refresh(lookup));
+      const result = await running;
+      // The first one began before this lookup did. Any may have had stricter terms, or met the limits of its address.
+      if (joins > 0 && result && (!("type" in result) || isOfOrigin(result))) return result;
+    }
+  }
+
+  #fresh(lookup: Lookup, maxAgeMs: number): Confirmation | undefined {
+    const { key, folder, kind } = lookup;
     const last = this.#confirmed.get(key);
-    const isCurrent = last && (kind === "file" || last.changes === folder.changes);
-    return isCurrent && this.#parts.clock.now() - last.atMs < maxAgeMs ? last.version : undefined;
+    const isCurrent = last && (kind === "file" || last.changes === folder.changes) && holdsFor(last, lookup);
+    return isCurrent && this.#parts.clock.now() - last.atMs < maxAgeMs ? last : undefined;
   }
 
-  /** A recent download with a credential that is known to get the same bytes. */
-  #ofVariant({ id, folder, credential }: Lookup): Version | undefined {
-    const oldestMs = this.#parts.clock.now() - SEGMENT_MAX_AGE_MS;
-    return this.#versions
-      .get(id)
-      ?.find(
-        (one) =>
-          one.credential?.variant === credential.variant &&
-          one.changes === folder.changes &&
-          one.hashedAtMs > oldestMs,
-      );
+  /**
+   * For an outage, and only for this very request: a CDN may refuse a viewer with a status that looks like one. If the version is
+   * no longer right, viewers notice and take the origin's bytes.
+   */
+  #lastKnown({ key, kind, folder }: Lookup, failure: Failure): Confirmation | undefined {
+    const last = isOriginOutage(failure) ? this.#confirmed.get(key) : undefined;
+    if (!last || (kind !== "file" && last.changes !== folder.changes)) return undefined;
+    const renewed = { ...last, atMs: this.#parts.clock.now() };
+    this.#confirmed.set(key, renewed);
+    return renewed;
   }
 
-  async #refresh(lookup: Lookup): Promise<Digested | Failure | undefined> {
-    const { source } = this.#parts;
-    const { folder, credential, kind, name } = lookup;
-    const withheld = source.withheld(lookup);
+  async #refresh(lookup: Lookup): Promise<Confirmation | Failure | undefined> {
+    const { key, folder, credential, kind, name, mapped, caller } = lookup;
+    const withheld = this.#parts.source.withheld(lookup);
     if (withheld) return withheld;
-    if (kind !== "file" && folder.isUnstable) return unstable(name);
-    const found = await (source.isMapped(lookup) ? this.#fromMap(lookup) : this.#fromOrigin(lookup));
-    if (!found) return undefined;
-    if ("type" in found) return this.#fail(lookup, found);
-    if (found.credential) this.#habits.join(credential, found.credential);
-    return this.#confirm(lookup, found);
-  }
-
-  #confirm({ key, folder }: Lookup, version: Version): Digested {
+    if (kind !== "file" && folder.isUnstable(caller.address)) return unstable(name);
+    const last = this.#confirmed.get(key);
+    const version = await (mapped
+      ? this.#mapped.find(lookup, mapped)
+      : this.#origin.find(lookup, last?.version));
+    if (!version) return undefined;
+    if ("type" in version) return this.#fail(lookup, version);
+    if (version.credential) this.#habits.join(credential, version.credential);
     version.changes = folder.changes;
-    this.#confirmed.set(key, { version, atMs: this.#parts.clock.now(), changes: folder.changes });
-    return version.outcome;
+    const atMs = this.#parts.clock.now();
+    const isSame = last && isSameDigest(last.version.outcome, version.outcome);
+    // A file in a folder is looked at for each request.
+    const onlyFor = isInFolder(lookup) ? undefined : scopeOf(lookup, isSame ? last : undefined);
+    const confirmation = { version, atMs, acceptedAtMs: atMs, changes: folder.changes, onlyFor };
+    this.#confirmed.set(key, confirmation);
+    return confirmation;
   }
 
-  /** The map has the bytes, but not the origin's access control. */
-  async #fromMap(lookup: Lookup): Promise<Version | Failure> {
-    const { source, options, clock } = this.#parts;
-    const { id, via, folder, name } = lookup;
-    const head = options.manifestRequireToken ? undefined : await source.probe(lookup);
-    if (head && "type" in head) return head;
-    if (head && head.fileBytes === undefined) return withoutLength(name);
-    const found = await shared(this.#downloading, id, async (): Promise<Version | Failure> => {
-      const [last] = this.#versions.get(id) ?? [];
-      const read = await source.readMapped(lookup, last);
-      if ("type" in read) return read;
-      if (last?.changes === folder.changes && !isSameDigest(last.outcome, read.outcome))
-        folder.changed(false);
-      const outcome = { ...read.outcome, mediaType: head?.mediaType ?? read.outcome.mediaType };
-      const version = { ...read, outcome, via, hashedAtMs: clock.now(), changes: folder.changes };
-      this.#versions.set(id, [version]);
-      return version;
-    });
-    if ("type" in found) return found;
-    if (!fits(lookup, found, head?.fileBytes)) return otherThanMapped(name);
-    if (head) accept(lookup.credential, name, clock.now());
-    return found;
+  #failureOf(lookup: Lookup): Failure | undefined {
+    const refusals = [lookup.key, lookup.fileKey].map((key) => this.#refusalAt(key));
+    return refusals.find((one) => one && holdsFor(one, lookup))?.failure;
   }
 
-  async #fromOrigin(lookup: Lookup): Promise<Version | Failure | undefined> {
-    const { id, via, key, folder, kind, isDoubted } = lookup;
-    await this.#load(lookup);
-    while (this.#downloading.has(id)) await this.#downloading.get(id);
-    const versions = this.#versions.get(id) ?? [];
-    const own = this.#confirmed.get(key)?.version ?? versions.find((one) => one.via === via);
-    const mayDownload = lookup.mayDownload?.() ?? true;
-    if (isDoubted) {
-      const isRecent = own?.via === via && this.#parts.clock.now() - own.hashedAtMs < RETRY_MS;
-      return isRecent || !mayDownload ? own : this.#download(lookup, { own });
-    }
-    const isTagged = (one: Version) => tagOf(one.validators) !== undefined;
-    const tagged = this.#ofVariant(lookup) ?? versions.find(isTagged);
-    const expected =
-      own && hasValidator(own.validators) ? own : tagged && isTagged(tagged) ? tagged : undefined;
-    if (expected && (kind === "file" || !folder.isBlind))
-      return mayDownload || folder.confirms ? this.#hash(lookup, { own, expected }) : undefined;
-    return this.#withoutValidators(lookup, own, mayDownload);
+  #refusalAt(key: string): Refusal | undefined {
+    const refusal = this.#refusals.get(key);
+    return refusal && this.#parts.clock.now() < refusal.untilMs ? refusal : undefined;
   }
 
-  /** The origin cannot confirm a version. One of the same variant counts while the head fits it, with a sample now and then. */
-  async #withoutValidators(
-    lookup: Lookup,
-    own: Version | undefined,
-    mayDownload: boolean,
-  ): Promise<Version | Failure | undefined> {
-    const { folder, kind } = lookup;
-    const alike = kind === "file" || lookup.mayBeReplaced ? undefined : this.#ofVariant(lookup);
-    if (!alike) return mayDownload ? this.#download(lookup, { own }) : undefined;
-    const head = await this.#parts.source.probe(lookup);
-    if (head && "type" in head) return head;
-    const { clock, options } = this.#parts;
-    const isBare = head?.fileBytes === undefined && !hasValidator(head?.validators);
-    const checkedAtMs = Math.max(alike.hashedAtMs, folder.sampledAtMs);
-    if (isBare && mayDownload && clock.now() - checkedAtMs >= options.manifestMaxAgeMs) {
-      folder.sampledAtMs = clock.now();
-      return this.#download(lookup, { own: alike });
-    }
-    const isSame =
-      fits(lookup, alike, head?.fileBytes) &&
-      (!head || head.mediaType === alike.outcome.mediaType) &&
-      (folder.isBlind || !(head && contradicts(alike.validators, head.validators)));
-    if (isSame && head) accept(lookup.credential, lookup.name, clock.now());
-    return isSame ? alike : mayDownload ? this.#download(lookup, { own }) : undefined;
-  }
-
-  /** Others wait for it, as they will need only a confirmation. */
-  #download(lookup: Lookup, known: { readonly own: Version | undefined }): Promise<Version | Failure> {
-    const downloading = this.#hash(lookup, known).finally(() => this.#downloading.delete(lookup.id));
-    this.#downloading.set(lookup.id, downloading);
-    return downloading;
-  }
-
-  /** `own`: what this URL had before. `expected`: what it is requested conditionally for. */
-  async #hash(
-    lookup: Lookup,
-    { own, expected }: { readonly own: Version | undefined; readonly expected?: Version },
-  ): Promise<Version | Failure> {
-    const { source, store, clock, problems } = this.#parts;
-    const { id, via, folder, credential, kind, name } = lookup;
-    const found = await source.hash(lookup, expected);
-    if (found.type === "failed") return found;
-    if (found.type === "unchanged" && expected) {
-      folder.confirmed();
-      return expected;
-    }
-    const { validators, isElsewhere } = found;
-    const versions = this.#versions.get(id) ?? [];
-    const same = versions.find(({ outcome }) => isSameDigest(outcome, found.outcome));
-    if (kind !== "file") {
-      if (expected) folder.confirms = false;
-      if (expected && same === expected) folder.repeated();
-      if (own && !isSameDigest(own.outcome, found.outcome) && !isElsewhere)
-        this.#wasWrong(lookup, own, found);
-      const isOneOfMany = !own && !same && versions.some(({ changes }) => changes === folder.changes);
-      if (kind === "vod" && isOneOfMany && versions.some((one) => one.credential)) problems.varies(name);
-      folder.hasValidators ||= hasValidator(validators);
-    }
-    if (same?.credential && !isElsewhere) this.#habits.join(credential, same.credential);
-    const version: Version = {
-      outcome: same && same.outcome.mediaType === found.outcome.mediaType ? same.outcome : found.outcome,
-      validators,
-      via,
-      credential: isElsewhere ? undefined : credential,
-      hashedAtMs: clock.now(),
-      changes: folder.changes,
-    };
-    const others = versions.filter((one) => one !== same && one.via !== via);
-    this.#versions.set(id, [version, ...others].slice(0, MAX_VERSIONS));
-    if (kind === "vod" && hasValidator(validators)) store?.put(id, version);
-    return version;
-  }
-
-  /** A URL's bytes are not those that it was given: they were replaced, or they were another URL's. */
-  #wasWrong(
-    { via, folder, credential, kind }: Lookup,
-    given: Version,
-    now: Pick<Version, "validators">,
-  ): void {
-    if (given.via !== via) this.#habits.part(credential);
-    if (hasValidator(now.validators) && !contradicts(given.validators, now.validators)) folder.misled();
-    // One deployment changes many segments.
-    if (given.changes === folder.changes) folder.changed(kind === "vod" && given.via === via);
-  }
-
-  /** Takes a digest from disk, unless one is in memory. The origin has to confirm it. */
-  async #load({ id, kind }: Lookup): Promise<void> {
-    const stored = kind === "vod" && !this.#versions.has(id) && (await this.#parts.store?.get(id));
-    if (stored && !this.#versions.has(id))
-      this.#versions.set(id, [{ ...stored, hashedAtMs: Number.NEGATIVE_INFINITY, changes: 0 }]);
-  }
-
-  #failureOf({ key, fileKey }: Lookup): Failure | undefined {
-    const now = this.#parts.clock.now();
-    return [key, fileKey].map((one) => this.#failures.get(one)).find((one) => one && now < one.untilMs)
-      ?.failure;
-  }
-
-  #fail({ key, fileKey, kind, credential }: Lookup, failure: Failure): Failure {
-    const { code, retryAfterMs } = failure;
-    if (!isOfOrigin(failure)) return failure;
-    if (!isOutage(failure)) this.#confirmed.delete(key);
-    if (failure.status === 401 || failure.status === 403 || code === "resource-not-media")
+  #fail(lookup: Lookup, given: Failure): Failure {
+    const { key, fileKey, kind, credential } = lookup;
+    if (!isOfOrigin(given)) return given;
+    if (!isOutage(given)) this.#confirmed.delete(key);
+    if (given.status === 401 || given.status === 403 || given.code === "resource-not-media")
       credential.acceptedAtMs = Number.NEGATIVE_INFINITY;
+    const failure = this.#isNotThereYet(lookup, given) ? notThereYet(lookup.name) : given;
+    const { code, retryAfterMs } = failure;
+    // Looking again costs nothing.
+    if (isInFolder(lookup) && code === "resource-missing" && failure.status === undefined) return failure;
     // A live playlist often reaches a CDN before its segment, and a growing file may lack only its last range.
     const retryMs = code === "range-unsupported" ? RANGE_RETRY_MS : kind === "live" ? RECHECK_MS : RETRY_MS;
-    const isOfFile = retryAfterMs !== undefined || code === "range-unsupported";
-    const untilMs = this.#parts.clock.now() + (retryAfterMs ?? retryMs);
-    this.#failures.set(isOfFile ? fileKey : key, { failure, untilMs });
+    const at = retryAfterMs !== undefined || code === "range-unsupported" ? fileKey : key;
+    // However many addresses name a segment too early, it is there a moment later.
+    const isLasting = isOutage(failure) || code === "range-unsupported";
+    const onlyFor = scopeOf(lookup, isLasting ? this.#refusalAt(at) : undefined);
+    this.#refusals.set(at, {
+      failure,
+      untilMs: this.#parts.clock.now() + (retryAfterMs ?? retryMs),
+      onlyFor,
+    });
     return failure;
+  }
+
+  /** S3 gives 403 for a missing file unless its bucket may be listed. With cookies, a 403 more likely means that they have expired. */
+  #isNotThereYet({ kind, credential, caller }: Lookup, { status }: Failure): boolean {
+    const isKnown = this.#parts.clock.now() - (credential.servedAtMs ?? Number.NEGATIVE_INFINITY) < minute;
+    return kind === "live" && status === 403 && isKnown && !caller.session?.key;
   }
 }
 
-/** The same for all viewers' URLs. It names a segment's file in the store. Files may be what no segment may be. */
-function idOf({ name, range, kind }: Wanted): string {
-  return kind === "file" ? keyFor(kind, name) : keyFor(name, range?.offset, range?.sizeBytes);
+function isInFolder({ mapped }: Lookup): boolean {
+  return mapped?.mapping.type === "folder";
 }
 
-/** Whether a file of this size, if that is known, can have these bytes. */
-function fits({ range }: Wanted, { outcome }: Version, fileBytes: number | undefined): boolean {
-  if (fileBytes === undefined) return true;
-  return (
-    outcome.digest.sizeBytes === (range ? Math.min(range.sizeBytes, fileBytes - range.offset) : fileBytes)
-  );
+function holdsFor({ onlyFor }: Finding, { caller }: Lookup): boolean {
+  return onlyFor === undefined || onlyFor === caller.address;
+}
+
+/** `Finding.onlyFor` of this lookup's result. `earlier`: one with the same result. */
+function scopeOf({ isNamed, caller }: Lookup, earlier: Finding | undefined): string | undefined {
+  return !isNamed || (earlier && earlier.onlyFor !== caller.address) ? undefined : caller.address;
+}
+
+function notThereYet(name: string): Failure {
+  return {
+    ...failed("resource-missing", `${withoutQuery(name)} responded with HTTP 403, and may not be there yet.`),
+    status: 403,
+  };
 }
 
 function unstable(name: string): Failure {
   return failed(
     "resource-unstable",
     `${withoutQuery(name)} has other bytes with each request, so it cannot be shared. Have the packager or the CDN cache its segments.`,
-  );
-}
-
-function otherThanMapped(name: string): Failure {
-  return failed(
-    "origin-map-mismatch",
-    `${withoutQuery(name)} has another size than its file under --origin-map. Check the mapping's prefix and target.`,
-  );
-}
-
-function withoutLength(name: string): Failure {
-  return failed(
-    "origin-map-mismatch",
-    `${withoutQuery(name)} comes without a length, so it cannot be compared with its file under --origin-map. ` +
-      "Have the CDN send Content-Length, or use --origins.",
   );
 }

@@ -1,7 +1,8 @@
+import type { Mapped } from "./allowed-origins.ts";
 import type { Caller } from "./caller.ts";
 import type { CommonParts } from "./common-parts.ts";
 import { notMedia, privateName, tooShort } from "./disclosure.ts";
-import { type Failure, failed, isOutage } from "./failure.ts";
+import { type Failure, failed, isMissing, isOutage } from "./failure.ts";
 import { folderOf } from "./naming.ts";
 import type { OriginRequest, OriginResponse } from "./origin-client.ts";
 import type { Turn } from "./origin-fetcher.ts";
@@ -12,6 +13,7 @@ import type { Section } from "./presentation.ts";
 import { withoutQuery } from "./problems.ts";
 import { contradicts, hasValidator, type ResponseHead, tagOf } from "./response-head.ts";
 import { objection, objectionToBytes } from "./segment-rules.ts";
+import type { Waiters } from "./shared-work.ts";
 
 /** A file or a segment, by one viewer's URL. */
 export interface Wanted extends Section {
@@ -25,6 +27,8 @@ export interface Terms extends Pick<Turn, "isUrgent" | "onBytes"> {
   readonly caller: Caller;
   /** An older confirmation is renewed. */
   readonly maxAgeMs: number;
+  /** A client has chosen the URL, not a playlist. The segment may be unfinished, or not there yet. */
+  readonly isNamed?: boolean;
   /** It is for a manifest. All of those share one lane, and leave slots for players. */
   readonly isBulk?: boolean;
   /** By default it may. A mapped URL needs no download. */
@@ -46,6 +50,9 @@ export interface Lookup extends Wanted, Terms {
   readonly fileKey: string;
   readonly folder: Folder;
   readonly credential: Credential;
+  readonly mapped: Mapped | undefined;
+  readonly waiters: Waiters;
+  readonly sinceMs: number;
 }
 
 /** `isElsewhere`: it was redirected to a file of another name. */
@@ -59,14 +66,11 @@ export class DigestSource {
     this.#parts = parts;
   }
 
-  isMapped({ url }: Pick<Wanted, "url">): boolean {
-    return this.#parts.origins.mapped(url) !== undefined;
-  }
-
   /** Set if its name alone rules it out. */
-  withheld({ url, kind }: Wanted): Failure | undefined {
-    if (kind === "file" && !this.#isPrivileged(url)) return undefined;
-    return privateName(this.#parts.origins.mapped(url)?.rest ?? url.pathname, kind !== "file");
+  withheld(lookup: Lookup): Failure | undefined {
+    const { url, kind, mapped } = lookup;
+    if (kind === "file" && !this.#isPrivileged(lookup)) return undefined;
+    return privateName(mapped?.rest ?? url.pathname, kind !== "file");
   }
 
   /** Downloads and hashes it, unless the origin confirms `expected`. */
@@ -78,20 +82,19 @@ export class DigestSource {
 
   /** Hashes it where its public URL is mapped to. That costs the origin nothing. */
   async readMapped(lookup: Lookup, expected: Hashed | undefined): Promise<Hashed | Failure> {
-    const { origins, fetcher, options } = this.#parts;
+    const { fetcher, options } = this.#parts;
     const { url, range, kind } = lookup;
-    const { mapping, rest = "" } = origins.mapped(url) ?? {};
+    const { mapping, rest = "" } = lookup.mapped ?? {};
     const free = { ...lookup, onBytes: undefined };
     if (mapping?.type === "folder") {
       const read = {
         folder: mapping.path,
         rest,
         range,
-        expected,
         maxBytes: options.manifestMaxResourceBytes,
         inspect: (pieces: PieceDigest) => this.#objection(lookup, pieces),
       };
-      return fetcher.run(url, { ...turnOf(free), isLight: expected !== undefined }, (onBytes) =>
+      return fetcher.run(url, { ...turnOf(free), isLocal: true }, (onBytes) =>
         hashFile({ ...read, onBytes }),
       );
     }
@@ -101,6 +104,7 @@ export class DigestSource {
     // The message would tell any client the internal address.
     const why = found.status ? `HTTP ${found.status}` : found.code;
     const message = `${withoutQuery(lookup.name)} cannot be read from its target in --origin-map (${why}).`;
+    if (kind === "live" && isMissing(found)) return failed("resource-missing", message);
     return failed(isOutage(found) || kind === "file" ? found.code : "origin-map-mismatch", message);
   }
 
@@ -116,7 +120,7 @@ export class DigestSource {
     let response = folder.lacksHead ? undefined : await this.#get(lookup, { url, probe: "HEAD" });
     // HEAD may leave out the length (RFC 9110 §9.3.2), which alone tells a mapped file from a refusal with status 200.
     const lacksLength =
-      response?.type === "probed" && response.head.fileBytes === undefined && this.isMapped(lookup);
+      response?.type === "probed" && response.head.fileBytes === undefined && lookup.mapped !== undefined;
     if (!response || lacksLength || (response.type === "failed" && isRefusedMethod(response))) {
       response = await this.#get(lookup, { url, probe: "GET" });
       const isServed = response.type !== "failed" && !lacksLength;
@@ -166,18 +170,19 @@ export class DigestSource {
     );
   }
 
-  #objection({ url, name, kind }: Lookup, { start, sizeBytes }: PieceDigest): Failure | undefined {
-    const isPrivileged = this.#isPrivileged(url);
+  #objection(lookup: Lookup, { start, sizeBytes }: PieceDigest): Failure | undefined {
+    const { name, kind, mapped } = lookup;
+    const isPrivileged = this.#isPrivileged(lookup);
     if (kind !== "file")
       return objectionToBytes(start, name) ?? (isPrivileged ? notMedia(start, name) : undefined);
     // Without tokens the origin has shown that it serves the file to this viewer.
-    const isUnseen = this.#parts.options.manifestRequireToken && this.isMapped({ url });
+    const isUnseen = this.#parts.options.manifestRequireToken && mapped !== undefined;
     return isUnseen && notMedia(start, name) ? tooShort(sizeBytes, name) : undefined;
   }
 
   /** Whether the service may read more there than the public. */
-  #isPrivileged(url: URL): boolean {
-    return this.isMapped({ url }) || this.#parts.credentials?.get(url.origin) !== undefined;
+  #isPrivileged({ url, mapped }: Lookup): boolean {
+    return mapped !== undefined || this.#parts.credentials?.get(url.origin) !== undefined;
   }
 
   #get(lookup: Lookup, request: Omit<OriginRequest, "maxBytes">): Promise<OriginResponse> {
@@ -194,8 +199,14 @@ function isOtherFile(one: URL, other: URL): boolean {
   return one.pathname.split("/").at(-1) !== other.pathname.split("/").at(-1);
 }
 
-function turnOf({ caller, name, isBulk, isUrgent, onBytes }: Lookup): Turn {
-  return { caller, lane: isBulk ? "manifests" : folderOf(name), isUrgent, onBytes };
+function turnOf({ caller, waiters, name, isBulk, isUrgent, onBytes }: Lookup): Turn {
+  return {
+    caller,
+    addresses: waiters.addresses,
+    lane: isBulk ? "manifests" : folderOf(name),
+    isUrgent,
+    onBytes,
+  };
 }
 
 /** Servers that route only GET respond with any of these. */

@@ -31,6 +31,7 @@ const STATUSES = {
   "too-many-bytes-from-address": 429, // An address has spent its budget. Wait, or raise `manifestAddressBytesPerHour`.
   "too-many-bytes": 503, // The budget is spent. Wait, or raise `manifestBytesPerHour`.
   "too-many-fetches": 503, // The queue is full. Wait, or raise `manifestMaxQueuedFetches`.
+  "too-many-request-bodies": 503, // Too many unfinished request bodies are in memory. Retry; have the proxy buffer them.
   "too-many-playlists": 503, // The server follows too many playlists. Raise `manifestMaxPlaylists`.
   "manifest-preparing": 503, // Hashing takes longer than `manifestPatienceMs`. Retry after `Retry-After`; pages do.
   // fetching from the origin
@@ -77,7 +78,7 @@ export function failed(code: FailureCode, message: string): Failure {
 
 export const QUEUE_FULL: Failure = failed(
   "too-many-fetches",
-  "The origin fetch queue is full; try again later.",
+  "The origin fetch queue is full, so some requests get no hashes. See --manifest-concurrent-fetches and --manifest-max-queued-fetches.",
 );
 
 export function statusOf(code: FailureCode): number {
@@ -116,4 +117,12 @@ export function isOfOrigin({ code }: Failure): boolean {
 /** An outage that is not the service's own. */
 export function isOriginOutage(failure: Failure): boolean {
   return isOutage(failure) && isOfOrigin(failure);
+}
+
+export function isDenial({ status = 0 }: Failure): boolean {
+  return status === 400 || status === 401 || status === 403;
+}
+
+export function isMissing({ code, status }: Failure): boolean {
+  return code === "resource-missing" || status === 416;
 }

@@ -1,5 +1,7 @@
-import { type LoadedFolder, placeOf, type SegmentQuery } from "@rivulet/sdk/content";
+import { type LoadedFolder, MIB, placeOf, type SegmentQuery } from "@rivulet/sdk/content";
 import { minute } from "@rivulet/sdk/protocol";
+import { FetchAllowance, type LimitScale } from "../../admission/rate-limits.ts";
+import { CountMap } from "../../maps.ts";
 import { quoted } from "./allowed-origins.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
 import type { CachingParts } from "./common-parts.ts";
@@ -15,6 +17,13 @@ const MAX_LOSS_SHARE = 0.05;
 const IDLE_MS = 10 * minute;
 /** For this long a viewer of a live track counts as still playing it. */
 const WATCH_MS = 1.5 * minute;
+/** A page reports its bytes every few minutes. A report of more is ignored. */
+const MAX_REPORTED_BYTES = 4 * 1024 * MIB;
+/** What all viewers of an address may report: 250 at 20 Mbit/s, for five minutes at once. */
+const REPORTED_BYTES = { perSecond: 625e6, burst: 300 * 625e6 };
+/** So that one address cannot push the segments of others out of memory while they matter. */
+const NAMED_FILES = { perSecond: 100, burst: 4096 };
+const MAX_SUSPECTS = 16;
 
 /** The bytes of one folder of segments, or of one viewer. */
 class Account {
@@ -25,29 +34,48 @@ class Account {
   /** Until then it has a viewer who does not say what it has: a page that uses GET, or a seeder. */
   silentUntilMs = Number.NEGATIVE_INFINITY;
   usedAtMs: number;
+  /** By address: what it had downloaded at a loss, and for no other address. */
+  #own: CountMap | undefined;
 
   constructor(nowMs: number) {
     this.usedAtMs = nowMs;
   }
 
   /** It can afford a download that may turn out useless. */
-  get hasProfit(): boolean {
-    return this.savedBytes - this.fetchedBytes > this.largestBytes;
+  hasProfit(address: string): boolean {
+    return -this.#lossFor(address) > this.largestBytes;
   }
 
-  get isOverdrawn(): boolean {
+  isOverdrawn(address: string): boolean {
     const limit = MAX_LOSS_SEGMENTS * this.largestBytes + MAX_LOSS_SHARE * this.playedBytes;
-    return this.fetchedBytes - this.savedBytes + this.largestBytes > limit;
+    return this.#lossFor(address) + this.largestBytes > limit;
+  }
+
+  /** A part of `fetchedBytes` was for this address alone. */
+  blame(address: string, bytes: number): void {
+    if (this.hasProfit(address)) return;
+    this.#own ??= new CountMap();
+    if (this.#own.has(address) || this.#own.size < MAX_SUSPECTS) this.#own.add(address, bytes);
+  }
+
+  /** Without that of the worst other address, so that one client cannot pause a title for all. */
+  #lossFor(address: string): number {
+    let excusedBytes = 0;
+    for (const [other, bytes] of this.#own ?? [])
+      if (other !== address) excusedBytes = Math.max(excusedBytes, bytes);
+    return this.fetchedBytes - this.savedBytes - excusedBytes;
   }
 }
 
 interface Naming {
   /** Undefined once a second viewer has named it. */
   readonly viewer: string | undefined;
+  /** Likewise. */
+  readonly address: string | undefined;
   readonly atMs: number;
 }
 
-type Viewer = Pick<SegmentQuery, "viewer" | "title">;
+export type Viewer = Pick<SegmentQuery, "viewer" | "title"> & { readonly address: string };
 type Segment = Pick<Wanted, "name" | "range">;
 
 /**
@@ -60,21 +88,30 @@ export class Ledger {
   readonly #parts: CachingParts;
   readonly #accounts: ByteCache<Account>;
   readonly #named: ByteCache<Naming>;
+  readonly #reportedBytes: FetchAllowance;
+  readonly #namedFiles: FetchAllowance;
 
-  constructor(parts: CachingParts) {
+  constructor(parts: CachingParts & { readonly scaleOf?: LimitScale }) {
     const { create } = parts.caches;
     this.#parts = parts;
     this.#accounts = create(parts.cacheBytes / 4, () => 0);
     this.#named = create((3 * parts.cacheBytes) / 4, ({ viewer = "" }) => viewer.length);
+    this.#reportedBytes = new FetchAllowance(REPORTED_BYTES, parts.scaleOf);
+    this.#namedFiles = new FetchAllowance(NAMED_FILES, parts.scaleOf);
   }
 
   reported(by: Viewer, { folder, files, originBytes, peerBytes }: LoadedFolder): void {
-    for (const account of [this.#accountOf(folder), this.#accountOf(by.viewer, "viewer")]) {
-      account.savedBytes += peerBytes;
-      account.playedBytes += originBytes + peerBytes;
-    }
-    this.totals.savedBytes += peerBytes;
     this.#name(by, folder, files);
+    const bytes = originBytes + peerBytes;
+    if (bytes > MAX_REPORTED_BYTES || !this.#reportedBytes.take(by.address, bytes, this.#parts.clock.now()))
+      return;
+    this.totals.savedBytes += peerBytes;
+    // Nothing is downloaded, so nothing has to pay.
+    if (this.#parts.origins.areAllMapped) return;
+    for (const account of [this.#accountOf(folder), this.#viewerAccountOf(by)]) {
+      account.savedBytes += peerBytes;
+      account.playedBytes += bytes;
+    }
   }
 
   /** A viewer's player requests the segment. Undefined stands for one that reports nothing. */
@@ -97,37 +134,41 @@ export class Ledger {
   }
 
   /** `isAwaited`: the viewer's player waits for it, and a peer could send it. */
-  pays({ viewer, title }: Viewer, { name, range }: Segment, isAwaited: boolean): boolean {
-    const { folder, file } = placeOf(name, range?.offset);
-    const account = this.#accountOf(folder);
-    if (account.hasProfit) return true;
-    const named = this.#named.get(keyFor(keyFor(title ?? folder), file));
-    const hasOther = (named && named.viewer !== viewer) || this.#parts.clock.now() < account.silentUntilMs;
-    return isAwaited && hasOther && this.isSolvent(viewer, { name });
+  pays(by: Viewer, segment: Segment, isAwaited: boolean): boolean {
+    const account = this.#accountOf(placeOf(segment.name).folder);
+    if (account.hasProfit(by.address)) return true;
+    const named = this.#namingOf(by, segment);
+    const hasOther = (named && named.viewer !== by.viewer) || this.#parts.clock.now() < account.silentUntilMs;
+    return isAwaited && hasOther && this.isSolvent(by, segment);
   }
 
   /** False while hashing has lost too much. */
-  isSolvent(viewer: string, { name }: Segment): boolean {
+  isSolvent(by: Viewer, { name }: Segment): boolean {
     const { folder } = placeOf(name);
     const account = this.#accountOf(folder);
-    if (account.hasProfit) return true;
-    if (account.isOverdrawn)
+    if (account.hasProfit(by.address)) return true;
+    const isOverdrawn = account.isOverdrawn(by.address);
+    if (isOverdrawn)
       this.#parts.problems.report(
         `loss ${folder}`,
         `hashing ${quoted(folder)} costs the origin more than peers save, so it is paused. ` +
           "With --origin-map hashing costs nothing; the status page says why viewers load from the origin.",
       );
     // Some packagers have a folder for each segment.
-    return !account.isOverdrawn && !this.#accountOf(viewer, "viewer").isOverdrawn;
+    return !isOverdrawn && !this.#viewerAccountOf(by).isOverdrawn(by.address);
   }
 
   /** Returns the function that counts the bytes of one download for a viewer. */
-  counter(viewer: string, { name }: Segment): (bytes: number) => void {
-    const accounts = [this.#accountOf(placeOf(name).folder), this.#accountOf(viewer, "viewer")];
+  counter(by: Viewer, segment: Segment): (bytes: number) => void {
     let sizeBytes = 0;
+    let accounts: readonly [folder: Account, viewer: Account] | undefined;
+    let isOwn = false;
     return (bytes) => {
+      if (!accounts) isOwn = (this.#namingOf(by, segment) ?? by).address === by.address;
+      accounts ??= [this.#accountOf(placeOf(segment.name).folder), this.#viewerAccountOf(by)];
       sizeBytes += bytes;
       this.totals.fetchedBytes += bytes;
+      if (isOwn) accounts[0].blame(by.address, bytes);
       for (const account of accounts) {
         account.fetchedBytes += bytes;
         account.largestBytes = Math.max(account.largestBytes, sizeBytes);
@@ -135,15 +176,31 @@ export class Ledger {
     };
   }
 
+  #namingOf({ title }: Viewer, { name, range }: Segment): Naming | undefined {
+    const { folder, file } = placeOf(name, range?.offset);
+    return this.#named.get(keyFor(keyFor(title ?? folder), file));
+  }
+
   #name(by: Viewer | undefined, folder: string, files: readonly string[]): void {
     const atMs = this.#parts.clock.now();
-    for (const place of new Set([keyFor(folder), keyFor(by?.title ?? folder)]))
+    if (files.length === 0 || (by && !this.#namedFiles.take(by.address, files.length, atMs))) return;
+    for (const place of new Set([folder, by?.title ?? folder].map((name) => keyFor(name))))
       for (const file of files) {
         const key = keyFor(place, file);
-        const last = this.#named.get(key);
-        const isShared = last && last.viewer !== by?.viewer && atMs - last.atMs < IDLE_MS;
-        this.#named.set(key, { viewer: isShared ? undefined : by?.viewer, atMs });
+        const known = this.#named.get(key);
+        const last = known && atMs - known.atMs < IDLE_MS ? known : by;
+        const viewer = last?.viewer === by?.viewer ? by?.viewer : undefined;
+        this.#named.set(key, {
+          viewer,
+          address: last?.address === by?.address ? by?.address : undefined,
+          atMs,
+        });
       }
+  }
+
+  /** A viewer's id is known to its peers, and proves nothing. */
+  #viewerAccountOf({ viewer, address }: Viewer): Account {
+    return this.#accountOf(`${address} ${viewer}`, "viewer");
   }
 
   #accountOf(name: string, kind = "folder"): Account {

@@ -120,7 +120,7 @@ export class OriginClient {
             "too-many-redirects",
             `${withoutQuery(request.url.href)} is redirected more than ${MAX_REDIRECTS} times.`,
           );
-        const next = this.#origins.read(headers.location, url);
+        const next = this.#origins.redirected(headers.location, url);
         if (next.type === "failed")
           return failed("redirect-not-allowed", `${withoutQuery(url.href)} is redirected: ${next.message}`);
         // A token allowed the requested URL, and an open redirect must not reach other private files.

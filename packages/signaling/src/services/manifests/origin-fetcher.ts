@@ -4,14 +4,15 @@ import type { LimitScale } from "../../admission/rate-limits.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import type { Caller } from "./caller.ts";
 import type { Clock } from "./clock.ts";
-import { type Failure, failed, QUEUE_FULL } from "./failure.ts";
+import { type Failure, failed } from "./failure.ts";
 import { OriginSlots } from "./fetch-slots.ts";
 import type { OriginClient, OriginRequest, OriginResponse } from "./origin-client.ts";
 
 /** How a fetch takes its turn. */
 export interface Turn {
   readonly caller: Caller;
-  /** See `FetchSlots`. */
+  /** See `Claim`. By default the caller alone waits. */
+  readonly addresses?: ReadonlySet<string>;
   readonly lane: string;
   readonly isUrgent?: boolean | undefined;
   /** Called with the number of bytes as they arrive. */
@@ -25,8 +26,8 @@ interface OriginFetcherParts {
   readonly scaleOf?: LimitScale | undefined;
 }
 
-/** Requests without a body are cheap, and each viewer with a signature causes one for each segment. */
-const LIGHT_PER_DOWNLOAD = 8;
+/** Requests without a body are cheap, and each viewer with a signature causes one on joining. */
+const LIGHT_PER_DOWNLOAD = 32;
 const HOUR_MS = 60 * minute;
 const MAX_ADDRESSES = 100_000;
 const ALL = "all addresses";
@@ -54,6 +55,11 @@ export class OriginFetcher {
     };
   }
 
+  /** An address has joined a queued fetch, which may start now. */
+  advance(): void {
+    for (const slots of [...this.#downloads.all, ...this.#light.all]) slots.advance();
+  }
+
   /** Never rejects. */
   get(request: OriginRequest, turn: Turn): Promise<OriginResponse> {
     const { site, session } = turn.caller;
@@ -67,28 +73,32 @@ export class OriginFetcher {
     });
   }
 
-  /** For any read in place of a URL. `read` counts its bytes with the function that it gets. */
+  /**
+   * For any read in place of a URL. `read` counts its bytes with the function that it gets. `isLocal`: they cost no
+   * bandwidth, so only the address's budget applies, and a few addresses cannot spend that of all.
+   */
   async run<Result>(
     url: URL,
-    { caller, lane, isUrgent, isLight, onBytes }: Turn & { readonly isLight?: boolean },
+    turn: Turn & { readonly isLight?: boolean; readonly isLocal?: boolean },
     read: (count: (bytes: number) => void) => Promise<Result>,
   ): Promise<Result | Failure> {
     const { options, scaleOf } = this.#parts;
+    const { caller, addresses = new Set([caller.address]), lane, isUrgent, isLight, isLocal, onBytes } = turn;
     const perAddress = options.manifestAddressBytesPerHour * (scaleOf?.(caller.address) ?? 1);
     const count = (bytes: number): void => {
       this.#spend(caller.address, bytes / perAddress);
-      this.#spend(ALL, bytes / options.manifestBytesPerHour);
+      if (!isLocal) this.#spend(ALL, bytes / options.manifestBytesPerHour);
       onBytes?.(bytes);
     };
-    const start = async () => (isLight ? undefined : this.#refusal(caller)) ?? read(count);
+    const start = async () => (isLight ? undefined : this.#refusal(caller, isLocal)) ?? read(count);
     const slots = (isLight ? this.#light : this.#downloads).of(url);
-    return caller.charge() ?? slots.run(start, isUrgent, lane) ?? QUEUE_FULL;
+    return caller.charge() ?? slots.run(start, { addresses, lane, isUrgent });
   }
 
   /** Set while a byte budget is used up. */
-  #refusal({ address }: Caller): Failure | undefined {
+  #refusal({ address }: Caller, isLocal = false): Failure | undefined {
     const isSpent = (key: string) => (this.#repaidAtMs.get(key) ?? 0) >= this.#parts.clock.now() + HOUR_MS;
-    if (isSpent(ALL))
+    if (!isLocal && isSpent(ALL))
       return failed(
         "too-many-bytes",
         "The service has read its bytes for this hour; see --manifest-bytes-per-hour.",

@@ -1,4 +1,4 @@
-import { constants } from "node:fs";
+import { type BigIntStats, constants } from "node:fs";
 import { open, realpath, stat } from "node:fs/promises";
 import { basename, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { badOption } from "../../config/option-names.ts";
@@ -14,8 +14,6 @@ interface FileRead {
   /** Below it, percent-encoded. A query is ignored. */
   readonly rest: string;
   readonly range: ByteRange | undefined;
-  /** Returned if the file has not changed since. */
-  readonly expected: Hashed | undefined;
   readonly maxBytes: number;
   readonly onBytes: (bytes: number) => void;
   /** Called with what was read. A failure withholds its digest. */
@@ -29,15 +27,37 @@ export async function checkFolder(path: string): Promise<void> {
     throw badOption(`--origin-map names ${quoted(resolve(path))}, which is not a folder.`);
 }
 
-/** Hashes a file of a mapped folder, or a byte range of it. Never rejects. */
+/** What tells a file's versions apart, without opening it. Undefined if it is not there. */
+export async function fileTag(folder: string, rest: string): Promise<string | undefined> {
+  try {
+    return tagOf(await stat(join(folder, decodeURIComponent(fileName(rest))), { bigint: true }));
+  } catch (error) {
+    // `hashFile` says what else is wrong.
+    return (error as NodeJS.ErrnoException).code === "ENOENT" ? undefined : "unreadable";
+  }
+}
+
+/** A query is ignored. */
+export function fileName(rest: string): string {
+  return rest.replace(/\?.*/s, "");
+}
+
+export function notInFolder(rest: string, why: string): Failure {
+  return failed(
+    "origin-map-mismatch",
+    `${quoted(fileName(rest))} ${why} in the folder of --origin-map. Check its prefix and target.`,
+  );
+}
+
+function tagOf({ ino, size, ctimeNs }: BigIntStats): string {
+  return `"${ino}-${size}-${ctimeNs}"`;
+}
+
+/** Hashes a file of a mapped folder, or as much of a byte range as it has. Never rejects. */
 export async function hashFile(read: FileRead): Promise<Hashed | Failure> {
-  const { folder, range, expected, maxBytes, onBytes } = read;
-  const name = read.rest.replace(/\?.*/s, "");
-  const missing = (why: string) =>
-    failed(
-      "origin-map-mismatch",
-      `${quoted(name)} ${why} in the folder of --origin-map. Check its prefix and target.`,
-    );
+  const { folder, range, maxBytes, onBytes } = read;
+  const name = fileName(read.rest);
+  const missing = (why: string) => notInFolder(name, why);
   try {
     // The folder itself may be a link that a deployment switches.
     const root = await realpath(folder);
@@ -53,26 +73,26 @@ export async function hashFile(read: FileRead): Promise<Hashed | Failure> {
       const stats = await file.stat({ bigint: true });
       if (!stats.isFile()) return missing("is not a file");
       const fileBytes = Number(stats.size);
-      const etag = `"${stats.ino}-${stats.size}-${stats.ctimeNs}"`;
-      if (expected?.validators.etag === etag) return expected;
       const start = range?.offset ?? 0;
       const sizeBytes = Math.min(range?.sizeBytes ?? fileBytes, fileBytes - start);
-      if (sizeBytes <= 0) return missing("does not have these bytes");
       if (sizeBytes > maxBytes)
         return failed("resource-too-large", `${quoted(name)} exceeds ${maxBytes} bytes.`);
-      const pieces = new PieceDigest(sizeBytes);
-      for await (const chunk of file.createReadStream({
-        start,
-        end: start + sizeBytes - 1,
-        autoClose: false,
-      })) {
+      const pieces = new PieceDigest(Math.max(0, sizeBytes));
+      // nginx-rtmp writes empty segments after a bad connection.
+      const chunks =
+        sizeBytes > 0 ? file.createReadStream({ start, end: start + sizeBytes - 1, autoClose: false }) : [];
+      for await (const chunk of chunks) {
         onBytes(chunk.length);
         pieces.write(chunk);
       }
       const objection = read.inspect(pieces);
       if (objection) return objection;
       const outcome = { type: "digested", digest: await pieces.finish(), mediaType: undefined } as const;
-      return { outcome, validators: { etag, lastModified: undefined } };
+      return {
+        outcome,
+        validators: { etag: tagOf(stats), lastModified: undefined },
+        modifiedAt: Number(stats.mtimeMs),
+      };
     } finally {
       await file.close();
     }

@@ -1,5 +1,5 @@
 import { minute } from "@rivulet/sdk/protocol";
-import { ensure } from "../../maps.ts";
+import { CountMap, ensure } from "../../maps.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import type { Clock } from "./clock.ts";
@@ -22,6 +22,9 @@ export class Folder {
   readonly #clock: Clock;
   readonly #repeats: Streak = { count: 0, atMs: 0 };
   readonly #rewrites: Streak = { count: 0, atMs: 0 };
+  /** By the addresses that have found them. */
+  readonly #rewritesBy = new CountMap();
+  #variedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -32,9 +35,23 @@ export class Folder {
     return this.#lengthOf(this.#repeats) >= BLIND_AFTER;
   }
 
-  /** The same URL has other bytes with each request. */
-  get isUnstable(): boolean {
-    return this.#lengthOf(this.#rewrites) >= UNSTABLE_AFTER;
+  /** Viewers' URLs of one segment have got different bytes. */
+  get varies(): boolean {
+    return this.#clock.now() - this.#variedAtMs < HABIT_MS;
+  }
+
+  /** The same URL has other bytes with each request. One address can cause that by naming a segment while it grows. */
+  isUnstable(address: string): boolean {
+    const byOthers = [...this.#rewritesBy.values()]
+      .sort((a, b) => b - a)
+      .slice(1)
+      .reduce((sum, count) => sum + count, 0);
+    const isAffected = this.#rewritesBy.of(address) >= UNSTABLE_AFTER || byOthers >= UNSTABLE_AFTER - 1;
+    return this.#lengthOf(this.#rewrites) >= UNSTABLE_AFTER && isAffected;
+  }
+
+  varied(): void {
+    this.#variedAtMs = this.#clock.now();
   }
 
   /** A conditional request got a 304. */
@@ -54,10 +71,14 @@ export class Folder {
     this.#extend(this.#repeats, BLIND_AFTER);
   }
 
-  /** A URL has other bytes than before. `isSuspect`: nothing explains that, such as a live stream's reuse of names. */
-  changed(isSuspect: boolean): void {
+  /** A URL has other bytes than before. `foundBy`: an address, unless something explains it, such as a live stream's reuse of names. */
+  changed(foundBy?: string): void {
     this.changes++;
-    if (isSuspect) this.#extend(this.#rewrites, 1);
+    if (foundBy === undefined) return;
+    if (this.#lengthOf(this.#rewrites) === 0) this.#rewritesBy.clear();
+    if (this.#rewritesBy.size < UNSTABLE_AFTER || this.#rewritesBy.has(foundBy))
+      this.#rewritesBy.add(foundBy);
+    this.#extend(this.#rewrites, 1);
   }
 
   #lengthOf({ count, atMs }: Streak): number {
@@ -85,11 +106,14 @@ export interface Credential {
   /** When the origin last accepted it for a second file. A signature that is for one file never gets this far. */
   acceptedAtMs: number;
   firstFile?: string;
+  /** When the origin last served any file for it. A refusal does not reset this. */
+  servedAtMs?: number;
 }
 
 /** The origin has served the file of this canonical URL. */
 export function accept(credential: Credential, name: string, nowMs: number): void {
   const file = keyFor(name);
+  credential.servedAtMs = nowMs;
   credential.firstFile ??= file;
   if (credential.firstFile !== file) credential.acceptedAtMs = nowMs;
 }

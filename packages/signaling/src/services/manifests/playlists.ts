@@ -2,7 +2,7 @@ import type { ManifestOptions } from "../../config/options.ts";
 import { listedPath, quoted } from "./allowed-origins.ts";
 import type { CommonParts } from "./common-parts.ts";
 import { openDash } from "./dash/dash-presentation.ts";
-import { type Failure, failed, QUEUE_FULL } from "./failure.ts";
+import { type Failure, failed } from "./failure.ts";
 import { OriginSlots } from "./fetch-slots.ts";
 import { openHls } from "./hls.ts";
 import { folderOf, naming } from "./naming.ts";
@@ -49,7 +49,12 @@ export class PlaylistReader {
       return opened.type === "failed" ? opened : work(opened);
     };
     // Those that are known need no fetch, and go before a flood of unknown ones.
-    return this.#slots.of(url).run(read, documents.has(url, caller), folderOf(url.href)) ?? QUEUE_FULL;
+    const claim = {
+      addresses: new Set([caller.address]),
+      lane: folderOf(url.href),
+      isUrgent: documents.has(url, caller),
+    };
+    return this.#slots.of(url).run(read, claim);
   }
 }
 

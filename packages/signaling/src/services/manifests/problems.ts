@@ -29,6 +29,7 @@ const REPORTED: Partial<Record<FailureCode, "host" | "folder">> = {
   "resource-unstable": "folder",
   "origin-map-mismatch": "host",
   "too-many-bytes": "host",
+  "too-many-fetches": "host",
   "segment-unknown": "host",
 };
 
@@ -70,6 +71,20 @@ export class Problems {
     const scope = REPORTED[code];
     if (scope)
       this.report(`${code} ${status} ${scope === "host" ? new URL(url).origin : folderOf(url)}`, message);
+  }
+
+  /** An address has reached one of its limits. */
+  limited({ code, message }: Failure): void {
+    this.report(`${code} ${message}`, `an address is refused, which affects no other: ${message}`);
+  }
+
+  /** A request ended before the hashes that its player waits for were known. */
+  slow(name: string): void {
+    this.report(
+      `slow ${new URL(name).origin}`,
+      `hashes of ${quoted(folderOf(name))} were not ready in time, so viewers loaded from the origin. ` +
+        "The origin responds slowly, or this process is overloaded.",
+    );
   }
 
   /** Two viewers' URLs of this segment have got different bytes. */

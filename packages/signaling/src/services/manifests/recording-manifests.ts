@@ -1,14 +1,15 @@
 import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import type { CachingParts } from "./common-parts.ts";
-import { type DigestCache, RECHECK_MS, SEGMENT_MAX_AGE_MS } from "./digest-cache.ts";
-import { type Failure, failed, isOutage, isTransient } from "./failure.ts";
+import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
+import { type Failure, failed, isOutage, isTransient, QUEUE_FULL } from "./failure.ts";
 import { FetchSlots } from "./fetch-slots.ts";
 import type { FileManifests, Served } from "./file-manifests.ts";
 import type { Digested } from "./piece-digest.ts";
 import type { Segment } from "./playlists.ts";
 import type { Recording } from "./recording.ts";
 import { byPath } from "./request.ts";
+import { SEGMENT_MAX_AGE_MS } from "./versions.ts";
 
 interface RecordingManifestsParts extends CachingParts {
   readonly digests: DigestCache;
@@ -46,13 +47,11 @@ export class RecordingManifests {
     const key = keyFor(recording.names, ...roots);
     const built = this.#built.get(key);
     if (built && this.#parts.clock.now() < built.freshUntilMs) return built.served;
-    const served = await shared(
-      this.#building,
-      key,
-      async () =>
-        this.#slots.run(() => this.#build(recording, caller, key)) ??
-        failed("too-many-fetches", "Too many VOD streams are queued for hashing; try again later."),
-    );
+    const claim = { addresses: new Set([caller.address]), lane: "" };
+    const build = () => this.#slots.run(() => this.#build(recording, caller, key), claim);
+    const served = await shared(this.#building, key, build);
+    if (served === QUEUE_FULL && !built)
+      return failed("too-many-fetches", "Too many VOD streams are queued for hashing; try again later.");
     return served.type === "failed" && isOutage(served) && built ? built.served : served;
   }
 

@@ -31,8 +31,11 @@ export interface ResponseHead {
   readonly privateBy: string | undefined;
 }
 
-/** The service sends the page's own `Origin` and `Referer`, and hashes are of the decoded bytes. */
-const HARMLESS_VARY = /^(|accept-encoding|origin|referer|range|access-control-request-[\w-]+)$/;
+/**
+ * The service sends the page's own `Origin` and `Referer`, and hashes are of the decoded bytes. Apache adds `User-Agent` to
+ * responses that are the same for all.
+ */
+const HARMLESS_VARY = /^(|accept-encoding|origin|referer|range|user-agent|access-control-request-[\w-]+)$/;
 
 export function headOf({ headers, statusCode }: IncomingMessage): ResponseHead {
   const { etag, "content-type": type } = headers;

@@ -2,14 +2,16 @@ import { type ListedSegment, MAX_PATH_LENGTH, type SegmentList, withoutSession }
 import { second } from "@rivulet/sdk/protocol";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import { quoted } from "./allowed-origins.ts";
+import { keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import { within } from "./clock.ts";
 import type { CommonParts } from "./common-parts.ts";
 import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Terms, Wanted } from "./digest-source.ts";
 import { isGuessable } from "./disclosure.ts";
-import { type Failure, isOfOrigin, RETRY_MS } from "./failure.ts";
+import { type Failure, type FailureCode, isDenial, isMissing, isOfOrigin, RETRY_MS } from "./failure.ts";
 import type { Ledger } from "./ledger.ts";
+import type { LiveTracks, Viewing } from "./live-tracks.ts";
 import { folderOf } from "./naming.ts";
 import type { Digested } from "./piece-digest.ts";
 import { LIST_LENGTH, type PlaylistPositions } from "./playlist-positions.ts";
@@ -25,10 +27,15 @@ const READ_AHEAD = 3;
 const PATIENCE_MS = 2 * second;
 /** For the other segments. */
 const LINGER_MS = 100;
+/** Of the files that a live viewer offers, only the latest are still wanted. */
+const MAX_LIVE_FILES = 16;
+/** The service's own limits that concern all viewers. */
+const FOR_ALL: ReadonlySet<FailureCode> = new Set(["too-many-bytes", "too-many-fetches"]);
 
 interface SegmentListsParts extends CommonParts {
   readonly digests: DigestCache;
   readonly ledger: Ledger;
+  readonly liveTracks: LiveTracks;
   readonly positions: PlaylistPositions;
   readonly reader: PlaylistReader;
 }
@@ -37,6 +44,8 @@ interface SegmentListsParts extends CommonParts {
 interface Item extends Wanted, Pick<Terms, "mayDownload" | "onBytes"> {
   /** Its URL in the list. */
   readonly listedAs: string;
+  /** Once the origin has confirmed it. */
+  found?: Digested | undefined;
 }
 
 /** One request while it is served. */
@@ -48,10 +57,16 @@ interface Call {
   /** What the response lists, as far as the origin has confirmed it by then. */
   items: readonly Item[];
   isLive: boolean;
+  /** Set if the client says that it plays a live stream. */
+  readonly viewing: Viewing | undefined;
+  /** The segment that a player waits for, while it is looked up. */
+  awaited?: Item | undefined;
 }
 
 /** Serves `/segments` from the digest cache. What is not hashed in time is left out. */
 export class SegmentLists {
+  /** Lists that lack the awaited segment, because the queue was full or time ran out. */
+  overloads = 0;
   readonly #parts: SegmentListsParts;
 
   constructor(parts: SegmentListsParts) {
@@ -59,34 +74,40 @@ export class SegmentLists {
   }
 
   async listOf(request: ListRequest | NamedRequest, caller: Caller): Promise<SegmentList | Failure> {
-    const { clock, options, digests } = this.#parts;
-    const call: Call = {
-      playlist: request.playlist,
-      caller,
-      isNamed: request.type === "named",
-      items: [],
-      isLive: false,
-    };
-    const work = request.type === "named" ? this.#ofNamed(request, call) : this.#ofPlaylist(request, call);
+    const { clock, options, liveTracks, problems } = this.#parts;
+    const { playlist } = request;
+    const isNamed = request.type === "named";
+    const follow = isNamed ? request.follow : undefined;
+    const viewing: Call["viewing"] = isNamed && request.live ? { pattern: follow?.track } : undefined;
+    const call: Call = { playlist, caller, isNamed, viewing, items: [], isLive: false };
+    const work = isNamed ? this.#ofNamed(request, call) : this.#ofPlaylist(request, call);
     const failure = await within(clock, Math.min(PATIENCE_MS, options.manifestPatienceMs), work);
     if (failure) return failure;
-    const maxAgeMs = options.manifestMaxAgeMs + PATIENCE_MS;
-    const segments = call.items.flatMap((item): ListedSegment[] => {
-      const { listedAs: url, range } = item;
-      const found = digests.known(item, { caller, maxAgeMs });
+    if (call.awaited) {
+      this.overloads++;
+      problems.slow(call.awaited.name);
+    }
+    const segments = call.items.flatMap(({ listedAs: url, range, found }): ListedSegment[] => {
       if (!found || found.digest.sizeBytes === 0 || url.length > 2 * MAX_PATH_LENGTH) return [];
       // A range may reach beyond the file's end.
-      if (call.isNamed && range && isGuessable(found.digest.sizeBytes)) return [];
+      if (isNamed && range && isGuessable(found.digest.sizeBytes)) return [];
       return [{ url, offset: range?.offset, mediaType: found.mediaType, ...found.digest }];
     });
-    return { isLive: call.isLive, segments };
+    const admission = viewing?.admission;
+    const ticket =
+      follow && admission && liveTracks.ticketFor(admission, keyFor(playlist.href, follow.group), caller);
+    return { isLive: call.isLive, ticket, segments };
   }
 
   /** The page has named the segments, and the ledger decides which are worth a download. */
   async #ofNamed(request: NamedRequest, call: Call): Promise<Failure | undefined> {
-    const { ledger, digests, problems, canonical } = this.#parts;
-    const { viewer, check, connected, waiting, live } = request;
-    for (const loaded of request.loaded) ledger.reported(request, loaded);
+    const { ledger, digests, problems, canonical, origins } = this.#parts;
+    const { check, connected, waiting, live } = request;
+    const viewer = { viewer: request.viewer, title: request.title, address: call.caller.address };
+    // Without downloads, the files matter only to live manifests.
+    const mostFiles = live ? MAX_LIVE_FILES : origins.areAllMapped ? 0 : undefined;
+    for (const loaded of request.loaded)
+      ledger.reported(viewer, { ...loaded, files: loaded.files.slice(0, mostFiles) });
     const itemOf = ({ url, range }: Section, pays: (item: Wanted) => boolean): Item => {
       const wanted = {
         url,
@@ -113,17 +134,19 @@ export class SegmentLists {
       .map((section, at) =>
         itemOf(
           section,
-          (item) => at <= READ_AHEAD && ledger.pays(request, item, waiting === true && at === 0),
+          (item) => at <= READ_AHEAD && ledger.pays(viewer, item, waiting === true && at === 0),
         ),
       );
     const [next] = wanted;
-    if (next && waiting) ledger.requested(request, next);
+    if (next && waiting) ledger.requested(viewer, next);
     if (check) {
       // Its download pays if it opens the way to the next segment.
       const isUseful = () => !!next && (next.mayDownload?.() || (waiting === true && digests.has(next)));
       const item = itemOf(check, (own) => !check.optional && isUseful() && ledger.isSolvent(viewer, own));
       call.items = [item];
       const found = await this.#check(item, check.root, call);
+      // Its hashes would not be those of this viewer's bytes.
+      if (found === false && call.viewing) call.viewing.admission = undefined;
       if (found === false || (!check.optional && found !== true)) return found || undefined;
     }
     call.items = [...call.items, ...wanted];
@@ -142,7 +165,7 @@ export class SegmentLists {
     for (const section of [...(check ? [check] : []), ...wanted]) {
       const { url, range } = section;
       const name = canonical(url.href);
-      const read = origins.read(url.href);
+      const read = origins.check(url);
       const refusal = read.type === "failed" ? notAllowed("segment", read) : exclusion([name], options);
       if (refusal) refusals.set(section, refusal);
       if (refusal || caller.allows?.(url.href) !== false) continue;
@@ -160,8 +183,10 @@ export class SegmentLists {
   async #check(item: Item, root: string, call: Call): Promise<boolean | Failure | undefined> {
     const isSame = ({ digest }: Digested) => Buffer.from(digest.root).toString("base64url") === root;
     let found = await this.#first(item, call);
-    if (found?.type === "digested" && !isSame(found))
-      found = await this.#parts.digests.digestOf(item, { ...this.#termsOf(item, call), isDoubted: true });
+    if (found?.type === "digested" && !isSame(found)) {
+      item.found = undefined;
+      found = await this.#digestOf(item, call, { isDoubted: true });
+    }
     if (found?.type !== "digested") return found;
     if (!isSame(found))
       this.#parts.problems.report(
@@ -217,41 +242,53 @@ export class SegmentLists {
     call: Call,
     isAwaited: boolean,
   ): Promise<Failure | undefined> {
-    const { digests, clock, options } = this.#parts;
+    const { clock, options } = this.#parts;
+    call.awaited = isAwaited ? first : undefined;
     const found = first && (await this.#first(first, call, isAwaited));
+    call.awaited = undefined;
     if (found?.type === "failed") {
       call.items = [];
+      if (isAwaited && found.code === "too-many-fetches") this.overloads++;
       return isAwaited && found.code !== "too-many-fetches" ? found : undefined;
     }
     const ahead = rest.map((item) =>
-      digests.digestOf(item, {
-        ...this.#termsOf(item, call),
-        maxAgeMs: options.manifestMaxAgeMs,
-        isUrgent: false,
-      }),
+      this.#digestOf(item, call, { maxAgeMs: options.manifestMaxAgeMs, isUrgent: false }),
     );
-    await within(clock, LINGER_MS, Promise.all(ahead));
+    if (ahead.length > 0) await within(clock, LINGER_MS, Promise.all(ahead));
     return undefined;
   }
 
   async #first(item: Item, call: Call, isReported = true): Promise<Digested | Failure | undefined> {
     const { digests, problems } = this.#parts;
-    const terms = this.#termsOf(item, call);
-    let found = await digests.digestOf(item, terms);
+    let found = await this.#digestOf(item, call);
     // A live playlist often reaches a CDN before its segment.
     if (found?.type === "failed" && item.kind === "live" && isMissing(found)) return undefined;
     const isRefused = found?.type === "failed" && (found.code === "resource-not-media" || isDenial(found));
     if (isRefused && (await this.#renewSession(call))) {
-      digests.retry(item, terms);
-      found = await digests.digestOf(item, terms);
+      digests.retry(item, this.#termsOf(item, call));
+      found = await this.#digestOf(item, call);
     }
-    const isForOwner = found?.type === "failed" && (isOfOrigin(found) || found.code === "too-many-bytes");
+    const isForOwner = found?.type === "failed" && (isOfOrigin(found) || FOR_ALL.has(found.code));
     if (found?.type === "failed" && isForOwner && isReported) problems.failed(item.name, found);
     return found;
   }
 
-  #termsOf({ mayDownload, onBytes }: Item, { caller }: Call): Terms {
-    return { caller, mayDownload, onBytes, maxAgeMs: RECHECK_MS, isUrgent: true };
+  async #digestOf(
+    item: Item,
+    call: Call,
+    more: Partial<Terms> = {},
+  ): Promise<Digested | Failure | undefined> {
+    const { digests, liveTracks } = this.#parts;
+    const terms = { ...this.#termsOf(item, call), ...more };
+    const found = await (call.viewing
+      ? liveTracks.digestOf(item, terms, call.viewing)
+      : digests.digestOf(item, terms));
+    if (found?.type === "digested") item.found = found;
+    return found;
+  }
+
+  #termsOf({ mayDownload, onBytes }: Item, { caller, isNamed }: Call): Terms {
+    return { caller, isNamed, mayDownload, onBytes, maxAgeMs: RECHECK_MS, isUrgent: true };
   }
 
   /** Some origins admit by a cookie that the playlist sets. True if the session has a new one. */
@@ -269,12 +306,4 @@ export class SegmentLists {
     await session.renewal?.done;
     return session.key !== "" && (isDue || keyBefore === "");
   }
-}
-
-function isDenial({ status = 0 }: Failure): boolean {
-  return status === 400 || status === 401 || status === 403;
-}
-
-function isMissing({ code, status }: Failure): boolean {
-  return code === "resource-missing" || status === 416;
 }

@@ -1,5 +1,6 @@
 import {
   type CheckedSegment,
+  type FollowedTrack,
   type LoadedFolder,
   MAX_LOADED_FILES,
   MAX_WANTED_SEGMENTS,
@@ -35,10 +36,21 @@ export interface NamedRequest extends Omit<SegmentQuery, "check" | "wanted"> {
 
 /** Longer ones are beyond what CDNs accept. */
 const MAX_URL_LENGTH = 8192;
+/** A signature has about ten. Each one is parsed many times. */
+const MAX_PARAMETERS = 128;
+/** What counts as a further request, in characters of query and body; a parameter counts as `SEPARATOR_COST` of them. */
+const CHARACTERS_PER_REQUEST = 2048;
+const SEPARATOR_COST = 64;
 const MAX_VIEWER_LENGTH = 128;
 const MAX_FOLDERS = 64;
 /** Of one report. */
 const MAX_REPORTED_BYTES = 2 ** 40;
+
+/** How many further requests a query or body counts as, by the time that parsing its URLs takes. */
+export function costOf(text: string): number {
+  const separators = text.match(/&|%26|%25|\\u/gi)?.length ?? 0;
+  return Math.floor((text.length + SEPARATOR_COST * separators) / CHARACTERS_PER_REQUEST);
+}
 
 /** Reads `playlist=URL&segment=URL[&range=START-END][&next=1]&viewer=ID`. */
 export function readListRequest(query: string, origins: AllowedOrigins): ListRequest | Failure {
@@ -63,7 +75,8 @@ export function readNamedRequest(query: string, body: string): NamedRequest | Fa
   const playlist = new URLSearchParams(query).get("playlist");
   if (!playlist) return missing("playlist");
   try {
-    const { viewer, title, live, connected, waiting, check, wanted, loaded, token } = JSON.parse(body);
+    const { viewer, title, live, connected, waiting, follow, check, wanted, loaded, token } =
+      JSON.parse(body);
     expect(isText(viewer, MAX_VIEWER_LENGTH), `"viewer" must have 1 to ${MAX_VIEWER_LENGTH} characters`);
     expect(check === undefined || isText(check.root, 64), '"check" needs a "root"');
     const folders = listOf(loaded, "loaded", MAX_FOLDERS).map(folderOf);
@@ -80,6 +93,7 @@ export function readNamedRequest(query: string, body: string): NamedRequest | Fa
       live: live === true,
       connected: connected === true,
       waiting: waiting === true,
+      follow: follow === undefined ? undefined : followedOf(follow),
       check: check && { ...sectionOf(check), root: check.root, optional: check.optional === true },
       wanted: listOf(wanted, "wanted", MAX_WANTED_SEGMENTS).map(sectionOf),
       loaded: folders,
@@ -96,6 +110,8 @@ function allowedUrl(name: string, text: string | null, origins: AllowedOrigins):
   if (!text) return missing(name);
   if (text.length > MAX_URL_LENGTH)
     return failed("url-malformed", `The ${name} URL has more than ${MAX_URL_LENGTH} characters.`);
+  if (hasTooManyParameters(text))
+    return failed("url-malformed", `The ${name} URL has more than ${MAX_PARAMETERS} parameters.`);
   const read = origins.read(withoutPlayerParameters(text));
   if (read.type === "allowed") return read.url;
   return read.code === "resource-origin-not-allowed" ? notAllowed(name, read) : read;
@@ -118,6 +134,14 @@ function sectionOf({ url, range }: Fields): Section {
   return { url: urlOf(url), range: { offset, sizeBytes } };
 }
 
+function followedOf({ track, group }: Fields): FollowedTrack {
+  expect(
+    isText(track, MAX_URL_LENGTH) && typeof group === "string",
+    '"follow" needs a "track" and a "group"',
+  );
+  return { track, group };
+}
+
 function folderOf({ folder, files, originBytes, peerBytes }: Fields): LoadedFolder {
   expect(isText(folder, MAX_URL_LENGTH), '"folder" must be a URL');
   expect(Array.isArray(files) && files.every((file) => typeof file === "string"), '"files" must be strings');
@@ -133,7 +157,12 @@ function urlOf(text: unknown): URL {
     isText(text, MAX_URL_LENGTH) && /^https?:/.test(text) && URL.canParse(text),
     `a URL must be absolute, and have at most ${MAX_URL_LENGTH} characters`,
   );
+  expect(!hasTooManyParameters(text), `a URL must have at most ${MAX_PARAMETERS} parameters`);
   return new URL(withoutPlayerParameters(text));
+}
+
+function hasTooManyParameters(url: string): boolean {
+  return url.split("&", MAX_PARAMETERS + 1).length > MAX_PARAMETERS;
 }
 
 function listOf(value: unknown, name: string, most: number): readonly Fields[] {

@@ -9,7 +9,7 @@ import { hasValidator, type ResponseHead } from "./response-head.ts";
 const PAGE = /^(text\/html|application\/(xhtml\+xml|(\w+\+)?json))\s*(;|$)/i;
 const MEDIA = /^(audio|video|application\/(mp4|octet-stream))/i;
 
-export function isPage(mediaType = ""): boolean {
+function isPage(mediaType = ""): boolean {
   return PAGE.test(mediaType);
 }
 

@@ -20,7 +20,14 @@ export function serviceInfoOf(options: SignalingOptions): ManifestServiceInfo | 
     manifestExclude: exclude,
   } = options;
   const origins = servedOrigins(options);
-  const manifests = { origins, ignoreQuery, ignorePath, named: true, ...(exclude.length > 0 && { exclude }) };
+  const manifests = {
+    origins,
+    ignoreQuery,
+    ignorePath,
+    named: true,
+    ...(options.origins.length === 0 && { mapped: true }),
+    ...(exclude.length > 0 && { exclude }),
+  };
   const welcome = { type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 1, manifests } as const;
   return ifValid(() => decodeServerMessage(encodeServerMessage(welcome), MAX_INFO_BYTES)) && manifests;
 }

@@ -7,7 +7,7 @@ import { PageOriginList, siteOf } from "../../config/page-origin.ts";
 import type { ServiceContext } from "../../core.ts";
 import { metric } from "../../monitoring/metrics.ts";
 import type { ServiceStatus } from "../../monitoring/status.ts";
-import type { HttpRequest } from "../../ports.ts";
+import { type HttpRequest, NO_ROOM } from "../../ports.ts";
 import type { Service } from "../../service.ts";
 import { type Assembly, type AssemblyParts, assemble } from "./assembly.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
@@ -17,6 +17,8 @@ import { Credentials } from "./credentials.ts";
 import { defaultStoreFolder } from "./digest-store.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
+import { Followers } from "./followers.ts";
+import type { PushedSegment } from "./live-tracks.ts";
 import { checkFolder } from "./origin-folder.ts";
 import { playlistKind } from "./playlists.ts";
 import { type FileRequest, namedUrls, readManifestRequest } from "./request.ts";
@@ -32,7 +34,7 @@ import {
   PREFLIGHT,
   pageRefusal,
 } from "./response.ts";
-import { readListRequest, readNamedRequest } from "./segment-request.ts";
+import { costOf, readListRequest, readNamedRequest } from "./segment-request.ts";
 import { exclusion } from "./segment-rules.ts";
 import { serviceInfoOf } from "./service-info.ts";
 import { ManifestSigner } from "./signer.ts";
@@ -51,8 +53,6 @@ interface ManifestServiceParts extends Omit<AssemblyParts, "signer" | "clock" | 
 const MANIFEST_PATH = "/manifest";
 const KEY_PATH = "/manifest-key";
 const SEGMENTS_PATH = "/segments";
-/** A report of this many segments counts as a further request. */
-const FILES_PER_REQUEST = 128;
 
 /** Without origins the service does nothing. */
 export async function openManifests(context: ServiceContext): Promise<Service> {
@@ -68,7 +68,19 @@ export async function openManifests(context: ServiceContext): Promise<Service> {
     );
   const credentials = services.add(new Credentials(context));
   const sources = { origins, originMap, credentials, storeFolder: defaultStoreFolder(process) };
-  return ManifestService.open({ ...sources, pageOrigins, options, warn, tokens, scaleOf, info });
+  const push = (segment: PushedSegment): void => followers.push(segment);
+  const service = await ManifestService.open({
+    ...sources,
+    pageOrigins,
+    options,
+    warn,
+    tokens,
+    scaleOf,
+    info,
+    push,
+  });
+  const followers = services.add(new Followers({ ...context, ...service.forFollowers }));
+  return service;
 }
 
 /**
@@ -115,22 +127,29 @@ export class ManifestService implements Service {
     this.#sessions = this.#parts.caches.create(sessionBytes, ({ session }) => session.sizeBytes);
   }
 
+  get forFollowers(): Pick<Assembly, "tickets" | "problems"> {
+    return { tickets: this.#parts.tickets, problems: this.#parts.problems };
+  }
+
   /** Undefined when the path is not one of this service. Never rejects. */
   respond(call: HttpRequest): Promise<ManifestResponse> | undefined {
     if (![MANIFEST_PATH, KEY_PATH, SEGMENTS_PATH].includes(call.path)) return undefined;
-    this.#counts.requests += 1;
-    if (call.path === SEGMENTS_PATH) this.#counts.segmentRequests += 1;
+    this.#counts[call.path === SEGMENTS_PATH ? "segmentRequests" : "requests"] += 1;
     return this.#respond(call);
   }
 
   metrics(): string[] {
-    const { client, store, digests, ledger, problems } = this.#parts;
+    const { client, store, digests, ledger, lists, problems } = this.#parts;
     const { requests, segmentRequests, failures } = this.#counts;
     const own = (name: string, help: string, value = 0) => metric(`rivulet_manifest_${name}`, help, value);
     return [
       own("requests_total", "Requests for a manifest.", requests),
       own("segment_requests_total", "Requests for a segment list.", segmentRequests),
-      own("failures_total", "Requests that got an error.", failures),
+      own(
+        "failures_total",
+        "Requests that got an error, or no hashes because of overload.",
+        failures + lists.overloads,
+      ),
       own("store_errors_total", "Hashes not written to disk.", store?.errors),
       own("fetches_total", "Fetches from origins.", client.fetches),
       own("cache_hits_total", "Files whose hashes were cached.", digests.hits),
@@ -163,6 +182,7 @@ export class ManifestService implements Service {
 
   async #respond(call: HttpRequest): Promise<ManifestResponse> {
     const found = await this.#respondToPage(call).catch((error) => this.#internal(error));
+    if ("type" in found && found.code.endsWith("-from-address")) this.#parts.problems.limited(found);
     const response = "type" in found ? failureResponse(found) : found;
     const { status, headers, body } = this.#parts.options.manifestRequireToken
       ? asPrivate(response)
@@ -180,11 +200,11 @@ export class ManifestService implements Service {
       return failed("method-not-allowed", "Request manifests with GET.");
     if (path === KEY_PATH) return keyResponse(this.#parts.signer.publicKey);
     const { manifestRequireToken } = this.#parts.options;
-    const allows = manifestRequireToken
-      ? await allowedByToken(headers.authorization, this.#parts)
-      : undefined;
-    if (typeof allows === "object") return allows;
-    const caller: Caller = { address, allows, site: pageOf(headers), charge: () => undefined };
+    const tooMany = this.#charge(this.#requests, call, 1 + costOf(call.query));
+    if (tooMany) return tooMany;
+    const token = manifestRequireToken ? await allowedByToken(headers.authorization, this.#parts) : {};
+    if ("type" in token) return token;
+    const caller: Caller = { address, ...token, site: pageOf(headers), charge: () => undefined };
     if (path === SEGMENTS_PATH) return this.#listSegments(call, caller);
     const found = await this.#find(call.query, caller);
     if (found.type === "failed") return found;
@@ -197,24 +217,19 @@ export class ManifestService implements Service {
   ): Promise<ManifestResponse | Failure> {
     const { origins, documents, lists, problems } = this.#parts;
     const charge = (count = 1) => this.#charge(this.#requests, page, count);
-    const tooMany = charge();
+    const body = (method === "POST" ? await readBody?.(MAX_SEGMENT_QUERY_BYTES) : undefined) ?? "";
+    if (body === NO_ROOM)
+      return failed("too-many-request-bodies", "Too many request bodies are unfinished; try again later.");
+    const tooMany = charge(costOf(body));
     if (tooMany) return tooMany;
-    const request =
-      method === "POST"
-        ? readNamedRequest(query, (await readBody?.(MAX_SEGMENT_QUERY_BYTES)) ?? "")
-        : readListRequest(query, origins);
+    const request = method === "POST" ? readNamedRequest(query, body) : readListRequest(query, origins);
     if (request.type === "failed") return request;
     const { playlist } = request;
-    const files =
-      request.type === "named" ? request.loaded.reduce((sum, one) => sum + one.files.length, 0) : 0;
     const isNew = request.type === "list" && !documents.has(playlist, page);
-    const refusal =
-      this.#refusal([playlist.href], page) ??
-      charge(Math.floor(files / FILES_PER_REQUEST)) ??
-      this.#charge(this.#fetches, page, Number(isNew));
+    const refusal = this.#refusal([playlist.href], page) ?? this.#charge(this.#fetches, page, Number(isNew));
     if (refusal) return refusal;
-    const isAllowed = origins.read(playlist.href).type === "allowed";
-    if (request.type === "named" && request.token && isAllowed) problems.token(playlist, request.token);
+    if (request.type === "named" && request.token && origins.check(playlist).type === "allowed")
+      problems.token(playlist, request.token);
     const found = await lists.listOf(request, { ...page, charge, session: this.#sessionOf(playlist, page) });
     return "type" in found ? found : listResponse(this.#parts.signer.seal(formatSegmentList(found)));
   }
@@ -239,7 +254,6 @@ export class ManifestService implements Service {
   async #ofStream(url: URL, page: Caller, isWatched = false): Promise<Served | Failure> {
     const { streams, documents } = this.#parts;
     return (
-      this.#charge(this.#requests, page, 1) ??
       this.#charge(this.#fetches, page, documents.has(url, page) ? 0 : streams.costOf(url)) ??
       streams.manifestOf(url, { ...page, session: this.#sessionOf(url, page) }, isWatched)
     );
@@ -267,7 +281,11 @@ export class ManifestService implements Service {
     return exclusion(urls.map(this.#parts.canonical), this.#parts.options);
   }
 
-  #charge(allowance: FetchAllowance, { address }: Caller, count: number): Failure | undefined {
+  #charge(
+    allowance: FetchAllowance,
+    { address }: Pick<Caller, "address">,
+    count: number,
+  ): Failure | undefined {
     if (allowance.take(address, count, this.#parts.clock.now())) return undefined;
     const flag = allowance === this.#fetches ? "--manifest-fetch-rate" : "--manifest-segment-rate";
     return failed(

@@ -1,5 +1,6 @@
 import {
   createHash,
+  createHmac,
   createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
@@ -67,6 +68,12 @@ export class ManifestSigner {
       throw new RivuletError("bad-option", `"${path}" ${what}. If there is none yet, ${HOW_TO_MAKE}`);
     }
     return new ManifestSigner(key);
+  }
+
+  /** The same for all processes with this key. It does not disclose the key. */
+  secretFor(purpose: string): Uint8Array {
+    const key = this.#key.export({ format: "der", type: "pkcs8" });
+    return createHmac("sha256", key).update(`rivulet ${purpose}`).digest();
   }
 
   seal(text: string): SealedManifest {

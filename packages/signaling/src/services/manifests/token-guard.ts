@@ -2,6 +2,7 @@ import { allowsUrl } from "../../admission/permissions.ts";
 import type { TokenVerifier } from "../../admission/tokens.ts";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import { quoted } from "./allowed-origins.ts";
+import type { Caller } from "./caller.ts";
 import { type Failure, failed } from "./failure.ts";
 
 const MISSING =
@@ -14,17 +15,18 @@ const MISSING =
 export async function allowedByToken(
   authorization: string | undefined,
   { tokens, canonical }: { readonly tokens?: TokenVerifier; readonly canonical: (url: string) => string },
-): Promise<((url: string) => boolean) | Failure> {
+): Promise<Pick<Caller, "allows" | "expiresAt"> | Failure> {
   const [, token] = /^Bearer +(\S+)$/i.exec(authorization ?? "") ?? [];
   if (!token || !tokens) return failed("token-missing", MISSING);
   const verified = await tokens.verify(token);
   if ("refusal" in verified) return failed(verified.refusal.code, verified.refusal.message);
-  return (text) => {
+  const allows = (text: string) => {
     if (!URL.canParse(text)) return false;
     const { href, pathname } = new URL(text);
     // The origin gets the whole path, including the parts that the canonical URL omits.
     return !mayLeaveFolder(pathname) && allowsUrl(verified.permissions, canonical(href));
   };
+  return { allows, expiresAt: verified.permissions.expiresAtMs };
 }
 
 export function notInToken(url: string): Failure {

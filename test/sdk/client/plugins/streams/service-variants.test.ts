@@ -191,7 +191,8 @@ test("with an older server, a page gets its segment lists by GET", async (t) => 
   const released: typeof tracker = (options) =>
     tracker({
       ...options,
-      onManifestService: (info) => options.onManifestService?.(info && { ...info, named: false }),
+      onManifestService: (info, follow) =>
+        options.onManifestService?.(info && { ...info, named: false }, follow),
     });
   await viewer({}, { tracker: released }).load(FILM, segments);
   const bob = viewer({}, { tracker: released });

@@ -60,6 +60,7 @@ export class ListedSegments {
   readonly #resources = new Map<string, number>();
   /** By resource. */
   readonly #loads = new Map<number, Load & { readonly url: string; leftBytes: number; isWhole: boolean }>();
+  #end = 0;
   #isClosed = false;
 
   constructor(
@@ -124,16 +125,15 @@ export class ListedSegments {
       return this.#add(key, file);
     });
     this.#predictor.listed(resources);
-    if (resources.length > 0) this.#grew(open);
+    this.#grew(open);
   }
 
   /** Undefined for what the player has to fetch itself. */
   async respond(load: Load, request: PlainGet): Promise<Response | undefined> {
     const { file } = load;
     const open = await this.open;
-    const { end } = this.#manifest.geometry.indices;
     const resource = this.#add(request.url, file);
-    if (resource >= end) this.#grew(open);
+    this.#grew(open);
     this.#loads.set(resource, { ...load, url: request.url, leftBytes: file.sizeBytes, isWhole: true });
     dropOldest(this.#loads, MAX_LISTED);
     return open.respond(resource, request);
@@ -160,9 +160,8 @@ export class ListedSegments {
   ): Promise<void> {
     const open = await this.open;
     if (this.#isClosed) return;
-    const { end } = this.#manifest.geometry.indices;
     const added = segments.map(({ key, file, cachedAs }) => ({ resource: this.#add(key, file), cachedAs }));
-    if (this.#manifest.geometry.indices.end > end) this.#grew(open);
+    this.#grew(open);
     for (const { resource, cachedAs } of added)
       if (cachedAs || save) open.engine.keepSegment(resource, cachedAs);
   }
@@ -187,8 +186,11 @@ export class ListedSegments {
     return unsigned(withoutPlayerParameters(url));
   }
 
+  /** Tells the engine of the resources that were added, if any. */
   #grew(open: OpenManifest): void {
     const { content, geometry } = this.#manifest;
+    if (geometry.indices.end === this.#end) return;
+    this.#end = geometry.indices.end;
     open.input({ type: "content-grew", content });
     for (const [key, resource] of this.#resources)
       if (!geometry.hasResource(resource)) this.#resources.delete(key);

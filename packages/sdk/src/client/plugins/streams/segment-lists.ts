@@ -1,9 +1,9 @@
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import { asRivuletError, type RivuletError } from "../../../base/errors.ts";
-import { parseSegmentList, type SegmentList } from "../../../content/segment-list.ts";
+import { type ListedSegment, parseSegmentList, type SegmentList } from "../../../content/segment-list.ts";
 import type { SegmentQuery } from "../../../content/segment-query.ts";
-import type { ManifestServiceInfo } from "../../../protocol/signaling/index.ts";
-import type { ManifestFile } from "../../manifest/manifest-loader.ts";
+import type { ManifestServiceInfo, SegmentsMessage } from "../../../protocol/signaling/index.ts";
+import { type ManifestFile, SIGNATURE_HEADER } from "../../manifest/manifest-loader.ts";
 import { serviceUrl } from "../../streams/service-offer.ts";
 import { Retries } from "./retries.ts";
 import type { StreamParts } from "./stream-parts.ts";
@@ -12,22 +12,46 @@ const MAX_TRACKS = 16;
 
 interface Track {
   readonly retries: Retries;
-  loading: Promise<void> | undefined;
+  loading?: Promise<void> | undefined;
+  /** See `SegmentsMessage`. Undefined while no lists are pushed. */
+  oneIn?: number | undefined;
+  /** The last pushed segment, which the next one follows. */
+  pushed?: readonly ListedSegment[];
+  onPushed?: () => void;
 }
 
-interface SegmentListsParts extends Pick<StreamParts, "options" | "environment" | "sources"> {
+interface SegmentListsParts extends Pick<StreamParts, "options" | "environment" | "sources" | "offer"> {
   readonly playlist: string;
   readonly service: ManifestServiceInfo;
-  readonly onList: (list: SegmentList) => Promise<void>;
+  readonly onList: (segments: readonly ListedSegment[]) => Promise<void>;
 }
 
-/** Requests one title's segment lists. Tracks back off separately, so that a refused advert does not hold up the video. */
+/**
+ * Requests one title's segment lists, and takes those that the server pushes for a live track. Tracks back off separately, so that
+ * a refused advert does not hold up the video.
+ */
 export class SegmentLists {
   readonly #parts: SegmentListsParts;
   readonly #tracks = new Map<string, Track>();
 
   constructor(parts: SegmentListsParts) {
     this.#parts = parts;
+    parts.offer.listeners.add(this.#receive);
+  }
+
+  close(): void {
+    this.#parts.offer.listeners.delete(this.#receive);
+  }
+
+  /** Settles with a track's next pushed list. Undefined if none is expected, or this page is to request the segment for all. */
+  pushed(name: string): Promise<void> | undefined {
+    const track = this.#tracks.get(name);
+    if (!track?.oneIn || this.#parts.environment.random.next() * track.oneIn < 1) return undefined;
+    // If it fails to come, the page does not wait again.
+    track.oneIn = undefined;
+    return new Promise((resolve) => {
+      track.onPushed = resolve;
+    });
   }
 
   /** The last request for a track, while it is in flight. */
@@ -42,10 +66,7 @@ export class SegmentLists {
 
   /** Never rejects. Undefined during a backoff, in which `queryOf` is not called. */
   request(name: string, queryOf: () => Promise<SegmentQuery>): Promise<void> | undefined {
-    const track = this.#tracks.get(name) ?? {
-      retries: new Retries(this.#parts.environment),
-      loading: undefined,
-    };
+    const track = this.#tracks.get(name) ?? { retries: new Retries(this.#parts.environment) };
     this.#tracks.delete(name);
     dropOldest(this.#tracks.set(name, track), MAX_TRACKS);
     if (!track.retries.mayTry) return undefined;
@@ -66,13 +87,36 @@ export class SegmentLists {
   async #load(query: SegmentQuery): Promise<void> {
     const file = this.#parts.service.named ? this.#posted(query) : this.#released(query);
     if (!file) return;
+    const { segments, ticket } = await this.#read(file);
+    if (ticket) this.#parts.offer.follow?.(ticket);
+    await this.#parts.onList(segments);
+  }
+
+  /** A list that is invalid is like one that never came. */
+  readonly #receive = ({ track: name, oneIn, list, signature }: SegmentsMessage): void => {
+    const track = this.#tracks.get(name);
+    if (!track) return;
+    track.oneIn = oneIn;
+    const fetch = async () => new Response(list, { headers: { [SIGNATURE_HEADER]: signature } });
+    this.#read({ ...this.#file({}), fetch })
+      .then(({ segments }) => {
+        const all = [...(track.pushed ?? []), ...segments];
+        track.pushed = segments;
+        return this.#parts.onList(all);
+      })
+      .catch(Boolean)
+      .then(() => track.onPushed?.());
+  };
+
+  async #read(file: ManifestFile): Promise<SegmentList> {
     const { bytes } = await this.#parts.sources.download(file);
-    await this.#parts.onList(parseSegmentList(new TextDecoder().decode(bytes)));
+    return parseSegmentList(new TextDecoder().decode(bytes));
   }
 
   /** A string is sent as `text/plain`, which needs no CORS preflight. */
   #posted(query: SegmentQuery): ManifestFile {
-    const file = this.#file({});
+    // Proxies route by it.
+    const file = this.#file(this.#parts.service.mapped ? { mapped: "1" } : {});
     const body = JSON.stringify(query);
     return { ...file, fetch: (url, init) => file.fetch(url, { ...init, method: "POST", body }) };
   }

@@ -68,12 +68,15 @@ export class ServiceStream implements StreamHashes {
   #requestedAt = Number.NEGATIVE_INFINITY;
   #batchTimer: ReturnType<typeof setTimeout> | undefined;
   #hasLeft = false;
+  /** All viewers of LL-HLS request a part at the same moment, so a pushed list would come too late. */
+  #follows: boolean;
 
   constructor(stream: ServedStream, parts: StreamParts) {
     const { playlist, service, isLive } = stream;
     const { options, environment, sources } = parts;
     this.#stream = stream;
     this.#parts = parts;
+    this.#follows = isLive;
     this.#names = new StreamNames(playlist, service, options);
     this.#playhead = new Playhead(this.#names, environment.now);
     this.#segments = new ListedSegments({ playlist, isLive }, parts, {
@@ -86,7 +89,7 @@ export class ServiceStream implements StreamHashes {
     this.#lists = new SegmentLists({
       ...parts,
       ...stream,
-      onList: async ({ segments }) => {
+      onList: async (segments) => {
         await this.#segments.list(segments);
         await this.#compare();
       },
@@ -105,6 +108,7 @@ export class ServiceStream implements StreamHashes {
     const range = rangeOf(header);
     if (this.#hasLeft || (header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
     const segment = this.#play(url, range, playback);
+    this.#follows &&= !playback.partMs;
     this.#segments.open.then((open) => notePlayed(this.#parts, open), Boolean);
     const stored = await this.#index.find(keyOfSegment(segment));
     // The HTTP cache knows best whether it is still fresh.
@@ -159,6 +163,7 @@ export class ServiceStream implements StreamHashes {
     this.#hasLeft = true;
     clearTimeout(this.#batchTimer);
     this.#meeting.close();
+    this.#lists.close();
     this.#segments.close();
   }
 
@@ -250,6 +255,9 @@ export class ServiceStream implements StreamHashes {
     if (!this.#passed.has(segment) && !(await this.#ownOf(segment, wait)) && !this.#passed.has(segment))
       return;
     if (!this.#listed(segment)) await wait.forList(this.#lists.loading(segment.track));
+    // Only a new segment is pushed. Half of the time is left for a request.
+    if (!this.#listed(segment) && segment.next.length === 0)
+      await wait.for(this.#lists.pushed(segment.track), wait.listMs / 2);
     const file = this.#listed(segment);
     if (file || wait.listMs <= 0) {
       const ahead = file ? this.#segments.ahead(file, MIN_AHEAD) : 0;
@@ -286,7 +294,9 @@ export class ServiceStream implements StreamHashes {
         optional,
       };
       const wanted = waiting ? [asNamed(segment), ...segment.next] : optional || check ? segment.next : [];
-      return this.#query({ waiting, check, wanted });
+      const { track, group, isNamed } = segment;
+      const follow = this.#follows && isNamed ? { track, group } : undefined;
+      return this.#query({ waiting, follow, check, wanted });
     });
   }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { test } from "node:test";
-import { type GuardedSocket, SocketGuard } from "#signaling/admission/admission.ts";
+import { type GuardedSocket, SocketGuard } from "#signaling/admission/socket-guard.ts";
 import { httpUrl, runningServer } from "../../support/signaling/running-server.ts";
 import { waitFor } from "../../support/wait-for.ts";
 

@@ -1,0 +1,89 @@
+import { CountMap, ensure } from "../maps.ts";
+import { addressKey } from "./client-address.ts";
+import { type LimitScale, UNSCALED } from "./rate-limits.ts";
+
+/** Sockets for handshakes, health checks and manifests, in addition to WebSockets: of one address, and of all. */
+const ADDRESS_HEADROOM = 16;
+const HEADROOM = 64;
+
+interface SocketGuardParts {
+  readonly maxConnections: number;
+  /** Undefined: no limit for one address. */
+  readonly maxConnectionsPerAddress: number | undefined;
+  readonly scaleOf?: LimitScale;
+  /** Closes all sockets that are only kept open for a next request. */
+  readonly closeIdle: () => void;
+}
+
+/** The parts of Node's TCP socket that are used here. */
+export interface GuardedSocket {
+  readonly remoteAddress?: string | undefined;
+  readonly destroyed?: boolean;
+  destroy(): unknown;
+  on(event: "close", listener: () => void): unknown;
+}
+
+/**
+ * Bounds the TCP sockets of one address. `Admission` counts only requests for a WebSocket, so a client that opens
+ * sockets and sends no request could otherwise take all that the server accepts. Idle sockets are kept until half of
+ * the headroom is used. An address that is nearly full loses only its own.
+ */
+export class SocketGuard {
+  /** The number of sockets that the server accepts in all. */
+  readonly most: number;
+  readonly #mostOf: (address: string) => number;
+  readonly #closeIdle: () => void;
+  readonly #open = new CountMap();
+  /** Undefined without a limit for one address. */
+  readonly #idle: Map<string, Set<GuardedSocket>> | undefined;
+  /** Of the sockets that have been idle. A closed one no longer tells. */
+  readonly #addressOf = new WeakMap<GuardedSocket, string>();
+  #sockets = 0;
+
+  constructor({ maxConnections, maxConnectionsPerAddress, scaleOf = UNSCALED, closeIdle }: SocketGuardParts) {
+    this.most = maxConnections + HEADROOM;
+    this.#mostOf = (address) =>
+      (maxConnectionsPerAddress ?? Number.POSITIVE_INFINITY) * scaleOf(address) + ADDRESS_HEADROOM;
+    this.#closeIdle = closeIdle;
+    this.#idle = maxConnectionsPerAddress === undefined ? undefined : new Map();
+  }
+
+  /** Addresses with an open socket. */
+  get addresses(): number {
+    return this.#open.size;
+  }
+
+  admit(socket: GuardedSocket): void {
+    const address = addressKey(socket.remoteAddress ?? "");
+    const open = this.#open.of(address);
+    const mostOfAddress = this.#mostOf(address);
+    if (open + 1 > mostOfAddress - ADDRESS_HEADROOM / 2)
+      for (const idle of this.#idle?.get(address) ?? []) idle.destroy();
+    if (open >= mostOfAddress) {
+      socket.destroy();
+      return;
+    }
+    this.#open.add(address);
+    this.#sockets += 1;
+    if (this.#sockets > this.most - HEADROOM / 2) this.#closeIdle();
+    socket.on("close", () => {
+      this.#sockets -= 1;
+      this.#open.add(address, -1);
+    });
+  }
+
+  /** Its response is sent. With TLS this is not the socket that was admitted, but the one on top of it. */
+  idle(socket: GuardedSocket): void {
+    if (!this.#idle || socket.destroyed) return;
+    if (!this.#addressOf.has(socket)) socket.on("close", () => this.busy(socket));
+    const address = ensure(this.#addressOf, socket, () => addressKey(socket.remoteAddress ?? ""));
+    ensure(this.#idle, address, () => new Set()).add(socket);
+  }
+
+  /** It has brought a request. */
+  busy(socket: GuardedSocket): void {
+    const address = this.#addressOf.get(socket) ?? "";
+    const idle = this.#idle?.get(address);
+    if (idle?.delete(socket) && idle.size === 0) this.#idle?.delete(address);
+  }
+}

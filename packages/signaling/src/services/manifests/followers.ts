@@ -1,0 +1,178 @@
+import { type ClientMessage, encodeServerMessage, MAX_SIGNAL_MESSAGE_BYTES } from "@rivulet/sdk/protocol";
+import { TokenBucket } from "../../admission/rate-limits.ts";
+import type { Core } from "../../core.ts";
+import { ensure } from "../../maps.ts";
+import { metric } from "../../monitoring/metrics.ts";
+import { type ConnectionId, type Outgoing, send, wireText } from "../../outgoing.ts";
+import type { Entry, ProcessId } from "../../ports.ts";
+import type { Client, Service } from "../../service.ts";
+import type { PushedSegment } from "./live-tracks.ts";
+import type { Problems } from "./problems.ts";
+import type { Tickets } from "./tickets.ts";
+
+/** Video and audio of the 16 streams that a page plays at most. */
+const MAX_SLOTS = 32;
+/** What one connection is sent at most, however many tracks it follows. */
+const MESSAGES = { perSecond: 16, burst: 64 };
+/** So many of a track's addresses request a segment that they lack. Only the first few do: the others have it by then. */
+const REQUESTERS = 128;
+/** Messages in one turn of the event loop. Node reads only 32 STUN requests in a turn, and accepts one connection. */
+const MESSAGES_PER_TURN = 64;
+/** Several processes may send the same list. */
+const REMEMBERED_LISTS = 32;
+
+/** A segment list for a track's followers, in all processes. */
+interface Push extends Omit<PushedSegment, "seal"> {
+  readonly list: string;
+  readonly signature: string;
+}
+
+interface Follower {
+  readonly connection: ConnectionId;
+  readonly address: string;
+  readonly rate: TokenBucket;
+  readonly slots: Map<string, { readonly track: string; readonly expiresAt: number }>;
+}
+
+interface Track {
+  /** Known with its first list. */
+  pattern: string | undefined;
+  readonly byAddress: Map<string, Set<Follower>>;
+  readonly sent: Set<string>;
+}
+
+interface FollowersParts extends Pick<Core, "clients" | "cluster" | "runner" | "runtime"> {
+  readonly tickets: Tickets;
+  readonly problems: Problems;
+}
+
+/** Sends the hashes of new live segments to the WebSockets that have shown a ticket for their track. */
+export class Followers implements Service {
+  readonly #parts: FollowersParts;
+  readonly #followers = new Map<ConnectionId, Follower>();
+  readonly #tracks = new Map<string, Track>();
+  #sent = 0;
+
+  constructor(parts: FollowersParts) {
+    this.#parts = parts;
+  }
+
+  receive({ connection, caller }: Client, message: ClientMessage): Outgoing[] | undefined {
+    if (message.type !== "follow") return undefined;
+    const { tickets, cluster, problems, runtime } = this.#parts;
+    const ticket = tickets.read(message.ticket);
+    if (!ticket && cluster.others() > 0)
+      problems.report(
+        "ticket foreign",
+        "a page's ticket is not valid in this process, so it requests the hashes of each live segment. " +
+          "Give all processes the same --manifest-key-file.",
+      );
+    if (!ticket || ticket.expiresAt <= runtime.epochNow()) return [];
+    const { track, slot } = ticket;
+    const { address } = caller;
+    const create = () => ({ connection, address, rate: new TokenBucket(MESSAGES), slots: new Map() });
+    const follower = ensure(this.#followers, connection, create);
+    const { slots } = follower;
+    const replaced = slots.has(slot) || slots.size < MAX_SLOTS ? slot : ([...slots.keys()][0] ?? slot);
+    const farewell =
+      slots.get(replaced)?.track === track && replaced === slot ? [] : this.#end(follower, replaced);
+    slots.set(slot, ticket);
+    const { byAddress } = ensure(this.#tracks, track, () => ({
+      pattern: undefined,
+      byAddress: new Map(),
+      sent: new Set<string>(),
+    }));
+    ensure(byAddress, address, () => new Set()).add(follower);
+    return farewell;
+  }
+
+  /** For a segment that this process has hashed. */
+  push({ seal, ...about }: PushedSegment): void {
+    const { cluster, runner } = this.#parts;
+    if (!this.#tracks.has(about.track) && cluster.others() === 0) return;
+    const { bytes, signature } = seal();
+    // Pages would refuse the message, which also has the URL and escapes the list's quotes.
+    if (bytes.length > MAX_SIGNAL_MESSAGE_BYTES / 3) return;
+    const push = { ...about, list: Buffer.from(bytes).toString(), signature };
+    cluster.broadcast({ kind: "segments", ...push });
+    runner?.turn();
+    this.#deliver(push);
+  }
+
+  carried(
+    _home: ProcessId,
+    { kind, track, pattern, onlyFor, list, signature }: Entry,
+  ): Outgoing[] | undefined {
+    if (kind !== "segments") return undefined;
+    if (isText(track) && isText(pattern) && isText(list) && isText(signature))
+      this.#deliver({ track, pattern, list, signature, onlyFor: isText(onlyFor) ? onlyFor : undefined });
+    return [];
+  }
+
+  sweep(): Outgoing[] {
+    const now = this.#parts.runtime.epochNow();
+    const outgoing: Outgoing[] = [];
+    for (const follower of this.#followers.values())
+      for (const [slot, { expiresAt }] of follower.slots)
+        if (expiresAt <= now) outgoing.push(...this.#end(follower, slot));
+    return outgoing;
+  }
+
+  forget(connection: ConnectionId): void {
+    const follower = this.#followers.get(connection);
+    if (follower) for (const slot of follower.slots.keys()) this.#end(follower, slot);
+    this.#followers.delete(connection);
+  }
+
+  metrics(): string[] {
+    return [metric("rivulet_manifest_pushed_lists_total", "Segment lists sent by WebSocket.", this.#sent)];
+  }
+
+  #deliver({ track: id, pattern, onlyFor, list, signature }: Push): void {
+    const track = this.#tracks.get(id);
+    const key = `${signature} ${onlyFor}`;
+    if (!track || track.sent.has(key) || track.sent.has(`${signature} undefined`)) return;
+    const { byAddress, sent } = track;
+    track.pattern = pattern;
+    if (sent.add(key).size > REMEMBERED_LISTS) sent.delete([...sent][0] ?? "");
+    const oneIn = Math.ceil(byAddress.size / REQUESTERS);
+    const text = wireText(encodeServerMessage({ type: "segments", track: pattern, oneIn, list, signature }));
+    const recipients: Follower[] = [];
+    if (onlyFor !== undefined) recipients.push(...(byAddress.get(onlyFor) ?? []));
+    else {
+      const served = [...sent].flatMap((one) =>
+        one.startsWith(signature) ? one.slice(signature.length + 1) : [],
+      );
+      for (const [address, followers] of byAddress)
+        if (!served.includes(address)) recipients.push(...followers);
+    }
+    const sendFrom = (start: number): void => {
+      const now = this.#parts.runtime.now();
+      const some = recipients.slice(start, start + MESSAGES_PER_TURN).filter(({ rate }) => rate.take(now));
+      this.#parts.clients.deliver(some.map(({ connection }) => ({ type: "send", to: connection, text })));
+      this.#sent += some.length;
+      if (start + MESSAGES_PER_TURN < recipients.length) setImmediate(sendFrom, start + MESSAGES_PER_TURN);
+    };
+    sendFrom(0);
+  }
+
+  /** Returns the message that keeps the page from waiting for further lists. */
+  #end(follower: Follower, slot: string): Outgoing[] {
+    const { connection, address, slots } = follower;
+    const id = slots.get(slot)?.track ?? "";
+    const track = this.#tracks.get(id);
+    slots.delete(slot);
+    if (!track || [...slots.values()].some((other) => other.track === id)) return [];
+    const { byAddress, pattern } = track;
+    byAddress.get(address)?.delete(follower);
+    if (byAddress.get(address)?.size === 0) byAddress.delete(address);
+    if (byAddress.size === 0) this.#tracks.delete(id);
+    return pattern
+      ? send(connection, { type: "segments", track: pattern, oneIn: 1, list: "", signature: "" })
+      : [];
+  }
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === "string";
+}

@@ -1,0 +1,173 @@
+import { minute, second } from "@rivulet/sdk/protocol";
+import type { OriginMapping } from "../../config/origin-mapping.ts";
+import { type Mapped, quoted } from "./allowed-origins.ts";
+import { type ByteCache, keyFor, shared } from "./cache.ts";
+import type { Lookup } from "./digest-source.ts";
+import { type Failure, failed } from "./failure.ts";
+import { folderOf } from "./naming.ts";
+import { fileName, fileTag, notInFolder } from "./origin-folder.ts";
+import { accept } from "./origin-habits.ts";
+import { isSameDigest } from "./piece-digest.ts";
+import { withoutQuery } from "./problems.ts";
+import type { ResponseHead } from "./response-head.ts";
+import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
+
+/** A copy by rsync or on NFS lags behind the CDN. A live segment may take this long to appear, within a request's 2 s. */
+const MAX_LAG_MS = 1.5 * second;
+const POLL_MS = 50;
+/** Less does viewers no harm. */
+const REPORTED_LAG_MS = second / 4;
+/** A mapping that had a file so lately is not to blame for a missing one. */
+const WORKING_MS = 10 * minute;
+
+/** Finds the version of a URL below `--origin-map`. The map has the bytes, but not the origin's access control. */
+export class MappedVersions {
+  readonly #parts: VersionParts;
+  /** These three by `pathOf`. */
+  readonly #tags = new Map<string, Promise<string | undefined>>();
+  readonly #pauses = new Map<string, Promise<void>>();
+  /** The first address that missed it. One client can name anything, so it takes a second one to blame the map. */
+  readonly #missedBy: ByteCache<string>;
+  readonly #workedAtMs = new Map<OriginMapping, number>();
+
+  constructor(parts: VersionParts) {
+    this.#parts = parts;
+    this.#missedBy = parts.caches.create(parts.cacheBytes, (address) => address.length);
+  }
+
+  /** Whether the file in a mapped folder is still the one that was read. */
+  async isCurrent(mapped: Mapped, { validators }: Version): Promise<boolean> {
+    return (await this.#tagOf(mapped)) === validators.etag;
+  }
+
+  async find(lookup: Lookup, mapped: Mapped): Promise<Version | Failure> {
+    const { source, options, clock } = this.#parts;
+    // First, so that a file which the folder lacks costs the CDN nothing.
+    if (mapped.mapping.type === "folder")
+      while ((await this.#tagOf(mapped)) === undefined)
+        if (!(await this.#waitFor(lookup, mapped))) return this.#missing(lookup, mapped);
+    const lagMs = clock.now() - lookup.sinceMs;
+    const head = options.manifestRequireToken ? undefined : await source.probe(lookup);
+    if (head && "type" in head) return head;
+    if (head && head.fileBytes === undefined) return withoutLength(lookup.name);
+    const found = await this.#complete(lookup, mapped, head);
+    if ("type" in found) return found;
+    if (head) accept(lookup.credential, lookup.name, clock.now());
+    this.#workedAtMs.set(mapped.mapping, clock.now());
+    if (lagMs >= REPORTED_LAG_MS && this.#isMissedByOthers(lookup, mapped)) this.#reportLag(lookup, lagMs);
+    return found;
+  }
+
+  /** Reads it until it has all that the CDN has. */
+  async #complete(
+    lookup: Lookup,
+    mapped: Mapped,
+    head: ResponseHead | undefined,
+  ): Promise<Version | Failure> {
+    const { name, range, kind } = lookup;
+    const fileBytes = head?.fileBytes;
+    for (;;) {
+      const found = await this.#read(lookup, mapped, head?.mediaType);
+      if ("type" in found) {
+        if (found.code === "resource-missing" && (await this.#waitFor(lookup, mapped))) continue;
+        return found;
+      }
+      const { sizeBytes } = found.outcome.digest;
+      const lacksRange = kind === "live" && sizeBytes < (range?.sizeBytes ?? 0);
+      if (!lacksRange && fits(lookup, found, fileBytes)) return found;
+      const isShorter = lacksRange || (range?.offset ?? 0) + sizeBytes < (fileBytes ?? 0);
+      if (isShorter && (await this.#waitFor(lookup, mapped))) continue;
+      const isGrowing = (found.modifiedAt ?? 0) > Date.now() - (this.#parts.clock.now() - lookup.sinceMs);
+      return lacksRange || isGrowing ? notYet(name) : otherThanMapped(name);
+    }
+  }
+
+  async #read(lookup: Lookup, mapped: Mapped, mediaType: string | undefined): Promise<Version | Failure> {
+    const { source, versions, downloads, clock } = this.#parts;
+    const { via, folder, waiters } = lookup;
+    const isFolder = mapped.mapping.type === "folder";
+    // A query makes no other file of one in a folder.
+    const id = isFolder ? idOf({ ...lookup, name: fileName(lookup.name) }) : lookup.id;
+    while (downloads.has(id)) await downloads.join(id, waiters);
+    const [last] = versions.get(id) ?? [];
+    if (last && isFolder && (await this.isCurrent(mapped, last))) return last;
+    if (downloads.has(id)) return this.#read(lookup, mapped, mediaType);
+    return downloads.run(id, waiters, async () => {
+      const read = await source.readMapped(lookup, last);
+      if ("type" in read) return read;
+      if (!isFolder && last?.changes === folder.changes && !isSameDigest(last.outcome, read.outcome))
+        folder.changed();
+      const outcome = { ...read.outcome, mediaType: mediaType ?? read.outcome.mediaType };
+      const version = { ...read, outcome, via, hashedAtMs: clock.now(), changes: folder.changes };
+      versions.set(id, [version]);
+      return version;
+    });
+  }
+
+  #tagOf(mapped: Mapped): Promise<string | undefined> {
+    const { mapping, rest } = mapped;
+    return shared(this.#tags, pathOf(mapped), async () =>
+      mapping.type === "folder" ? fileTag(mapping.path, rest) : undefined,
+    );
+  }
+
+  /** Pauses until the next attempt. False if there is none: only a live segment that a player needs is waited for. */
+  async #waitFor({ kind, isUrgent, sinceMs, caller }: Lookup, mapped: Mapped): Promise<boolean> {
+    const { clock } = this.#parts;
+    const path = pathOf(mapped);
+    if (kind !== "live" || !isUrgent || clock.now() - sinceMs >= MAX_LAG_MS) return false;
+    if (!this.#pauses.has(path) && caller.charge()) return false;
+    await shared(this.#pauses, path, () => new Promise((resolve) => void clock.after(POLL_MS, resolve)));
+    return true;
+  }
+
+  #missing(lookup: Lookup, mapped: Mapped): Failure {
+    const { clock, problems } = this.#parts;
+    const workedAtMs = this.#workedAtMs.get(mapped.mapping) ?? Number.NEGATIVE_INFINITY;
+    if (clock.now() - workedAtMs >= WORKING_MS) return notInFolder(mapped.rest, "is not");
+    const message =
+      `${withoutQuery(lookup.name)} is missing from the folder of --origin-map, which has other files. ` +
+      `If the folder is a copy, it is incomplete or more than ${MAX_LAG_MS / second} s late.`;
+    if (this.#isMissedByOthers(lookup, mapped)) problems.report(`missing ${mapped.mapping.prefix}`, message);
+    return failed("resource-missing", message);
+  }
+
+  #isMissedByOthers({ caller, waiters, isUrgent }: Lookup, mapped: Mapped): boolean {
+    if (!isUrgent) return false;
+    const key = keyFor(pathOf(mapped));
+    const first = this.#missedBy.get(key) ?? caller.address;
+    this.#missedBy.set(key, first);
+    return first !== caller.address || waiters.addresses.size > 1;
+  }
+
+  #reportLag({ name, mapped }: Lookup, lagMs: number): void {
+    this.#parts.problems.report(
+      `late ${mapped?.mapping.prefix}`,
+      `the folder of --origin-map is late: a segment of ${quoted(folderOf(name))} appeared ${Math.round(lagMs)} ms after viewers ` +
+        "requested it. Run the server beside the packager, or map the packager's URL instead.",
+    );
+  }
+}
+
+function pathOf({ mapping, rest }: Mapped): string {
+  return mapping.prefix + fileName(rest);
+}
+
+function notYet(name: string): Failure {
+  return failed("resource-missing", `${withoutQuery(name)} is still being written.`);
+}
+
+function otherThanMapped(name: string): Failure {
+  return failed(
+    "origin-map-mismatch",
+    `${withoutQuery(name)} has another size than its file under --origin-map. Check the mapping's prefix and target.`,
+  );
+}
+
+function withoutLength(name: string): Failure {
+  return failed(
+    "origin-map-mismatch",
+    `${withoutQuery(name)} comes without a length, so it cannot be compared with its file under --origin-map. ` +
+      "Have the CDN send Content-Length, or use --origins.",
+  );
+}
