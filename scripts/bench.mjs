@@ -30,8 +30,8 @@ function bench() {
   try {
     ensureInstalled();
     ensureBuilt();
-    if (name !== "manifest" && name !== "reports") ensureProgram("chromium");
-    if (name === "capacity") ensureProgram("redis-server");
+    if (!["audience", "manifest", "reports"].includes(name)) ensureProgram("chromium");
+    if (name === "audience" || name === "capacity") ensureProgram("redis-server");
     if (name === "signaling") {
       ensureProgram("redis-server");
       ensureTestPackages("third-party");

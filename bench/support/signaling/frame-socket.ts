@@ -12,6 +12,8 @@ export interface Destination {
   readonly path: string;
   /** Loopback address to come from. */
   readonly from: string;
+  /** Further lines of the upgrade request. */
+  readonly headers?: readonly string[];
 }
 
 /** An upgrade whose response status was not 101. */
@@ -38,7 +40,7 @@ export class FrameSocket {
   #isOpen = false;
   #settle: { resolve(): void; reject(error: Error): void } | undefined;
 
-  constructor({ port, path, from }: Destination, listener: FrameListener) {
+  constructor({ port, path, from, headers }: Destination, listener: FrameListener) {
     this.#listener = listener;
     this.#path = path;
     this.#socket = connect({
@@ -54,7 +56,7 @@ export class FrameSocket {
         },
       },
     });
-    this.#socket.once("connect", () => this.#socket.write(upgradeRequest(this.#path, port)));
+    this.#socket.once("connect", () => this.#socket.write(upgradeRequest(this.#path, port, headers)));
     let failure: Error | undefined;
     this.#socket.once("error", (error) => {
       failure = error;

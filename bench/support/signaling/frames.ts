@@ -28,7 +28,7 @@ export function textFrame(text: string): Buffer {
 }
 
 /** RFC 6455, section 4.1; the bytes of one request. */
-export function upgradeRequest(path: string, port: number): string {
+export function upgradeRequest(path: string, port: number, headers: readonly string[] = []): string {
   return [
     `GET ${path} HTTP/1.1`,
     `Host: 127.0.0.1:${port}`,
@@ -36,6 +36,7 @@ export function upgradeRequest(path: string, port: number): string {
     "Connection: Upgrade",
     `Sec-WebSocket-Key: ${randomBytes(16).toString("base64")}`,
     "Sec-WebSocket-Version: 13",
+    ...headers,
     "\r\n",
   ].join("\r\n");
 }

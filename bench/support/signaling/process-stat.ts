@@ -11,3 +11,8 @@ export function cpuTimeMs(pid: number): number {
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[UTIME]) + Number(fields[UTIME + 1])) * TICK_MS;
 }
+
+/** The most resident memory that a process has had. */
+export function peakRssBytes(pid: number): number {
+  return 1024 * Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1"))?.[1]);
+}

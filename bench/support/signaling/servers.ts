@@ -41,17 +41,23 @@ const PROGRAMS: Readonly<Record<ServerName | "sink", string>> = {
 const START_LIMIT_MS = 20_000;
 const POLL_MS = 20;
 
+interface ServerSetup {
+  readonly flags?: readonly string[];
+  readonly port?: number;
+  readonly nodeFlags?: readonly string[];
+}
+
 /** Starts a server on its core, on a free port unless one is named, and waits until it accepts connections. */
 export async function startServer(
   name: ServerName | "sink",
-  { flags = [], port }: { readonly flags?: readonly string[]; readonly port?: number } = {},
+  { flags = [], port, nodeFlags = [] }: ServerSetup = {},
 ): Promise<TestServer> {
   const program = PROGRAMS[name];
   if (!existsSync(program)) throw new Error(`${program} is missing; run this through \`npm run bench\`.`);
   const at = port ?? (await freePort());
   const args =
     name === "rivulet" ? ["--port", String(at), "--log-level", "error", ...flags] : [String(at), name];
-  const options = ["--expose-gc", "--import", file("probe.mjs")];
+  const options = [...nodeFlags, "--expose-gc", "--import", file("probe.mjs")];
   const child = startPinned(SERVER_CORE, process.execPath, [...options, program, ...args]);
   await accepting(child, at);
   return {

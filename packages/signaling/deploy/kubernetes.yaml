@@ -58,7 +58,7 @@ spec:
   ports: [{ port: 8787 }]
 ---
 # Each process numbers a live stream differently, so one pod serves all manifests and segment lists. While it restarts,
-# segments without a known hash come from the origin.
+# segments without a known hash come from the origin. With only an origin map, remove the ingress's /segments path to use all pods.
 apiVersion: v1
 kind: Service
 metadata: { name: rivulet-manifests }

@@ -38,7 +38,7 @@ export function createCore(options: SignalingOptions, runtime: Runtime, connect?
   const { logger, now, processId } = runtime;
   const services = new Services();
   const counts = new Counts();
-  const scaleOf: LimitScale = (address) => services.first((service) => service.scaleOf?.(address)) ?? 1;
+  const scaleOf: LimitScale = (address) => services.scaling?.scaleOf?.(address) ?? 1;
   const shared = new SharedSwarms((): SharedSwarmsParts => ({ rivulet, webTorrent, services }), logger);
   const cluster = connect && new Cluster({ id: processId, prefix: options.redisPrefix }, shared);
   const parts: ProtocolParts = { options, runtime, counts, services, cluster: cluster ?? NO_CLUSTER };

@@ -76,10 +76,13 @@ export class Services {
   readonly all: Service[] = [];
   /** Those with `absorb`, so that a relayed message does not visit the others. */
   readonly absorbing: Service[] = [];
+  /** The first with `scaleOf`, which each STUN request needs. */
+  scaling: Service | undefined;
 
   add<Added extends Service>(service: Added): Added {
     this.all.push(service);
     if (service.absorb) this.absorbing.push(service);
+    if (service.scaleOf) this.scaling ??= service;
     return service;
   }
 

@@ -38,6 +38,7 @@ export {
   placeOf,
   type SegmentPlace,
   type SegmentQuery,
+  TICKET_HEADER,
 } from "./segment-query.ts";
 export { unsigned } from "./signed-urls.ts";
 export { canonicalUrl, type IgnoreRules, withoutPlayerParameters, withoutSession } from "./stream-urls.ts";

@@ -9,15 +9,13 @@ export const MAX_LISTED_SEGMENTS = 64;
  * The manifest service's response for one segment of a title: the hashes of that segment, and of those that follow it.
  *
  *   { "rivuletSegments": 1,
- *     "live"?: true, "ticket"?: "…",
+ *     "live"?: true,
  *     "segments": [
  *       { "url": "https://cdn.example/film/7.m4s", "offset"?: 4096, "size": 150000, "pieceLength": 65536,
  *         "type"?: "video/mp4", "root": <base64url>, "pieces": <base64url> }, … ] }
  */
 export interface SegmentList {
   readonly isLive: boolean;
-  /** For a `FollowMessage`. */
-  readonly ticket?: string | undefined;
   /** In playback order. */
   readonly segments: readonly ListedSegment[];
 }
@@ -29,11 +27,10 @@ export interface ListedSegment extends FileHashes {
   readonly offset?: number | undefined;
 }
 
-export function formatSegmentList({ isLive, ticket, segments }: SegmentList): string {
+export function formatSegmentList({ isLive, segments }: SegmentList): string {
   return JSON.stringify({
     rivuletSegments: SEGMENT_LIST_VERSION,
     ...(isLive && { live: true }),
-    ticket,
     segments: segments.map((segment) => ({
       url: segment.url,
       offset: segment.offset,
@@ -44,16 +41,12 @@ export function formatSegmentList({ isLive, ticket, segments }: SegmentList): st
 
 /** @throws RivuletError `manifest-too-large` or `manifest-malformed`, whose message names the field. */
 export function parseSegmentList(text: string): SegmentList {
-  const { rivuletSegments, live, ticket, segments } = parseRecord(text);
+  const { rivuletSegments, live, segments } = parseRecord(text);
   if (rivuletSegments !== SEGMENT_LIST_VERSION)
     throw malformed(`"rivuletSegments" must be the format version ${SEGMENT_LIST_VERSION}`);
   if (!Array.isArray(segments)) throw malformed(`"segments" must be an array`);
   if (segments.length > MAX_LISTED_SEGMENTS) throw tooLarge("The list", MAX_LISTED_SEGMENTS, "segments");
-  return {
-    isLive: live === true,
-    ...(typeof ticket === "string" && { ticket }),
-    segments: segments.map(parseSegment),
-  };
+  return { isLive: live === true, segments: segments.map(parseSegment) };
 }
 
 function parseSegment(value: unknown, index: number): ListedSegment {

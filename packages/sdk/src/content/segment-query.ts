@@ -62,6 +62,8 @@ export interface LoadedFolder {
 
 /** How many segments a player's integration names in `Playback.segments`. */
 export const NAMED_SEGMENTS = 6;
+/** Of the response to a query with `follow`. It is not in the list, which many viewers share. */
+export const TICKET_HEADER = "rivulet-ticket";
 export const MAX_WANTED_SEGMENTS = 8;
 export const MAX_LOADED_FILES = 1024;
 export const MAX_SEGMENT_QUERY_BYTES = 256 * 1024;

@@ -32,7 +32,7 @@ export function plainAddress(text: string): string | undefined {
 
 /** The 4 or 16 bytes of an address. */
 export function addressBytes(address: string): number[] {
-  return (isIPv4(address) ? ipaddr.IPv4.parse(address) : parseIPv6(address)).toByteArray();
+  return address.includes(":") ? parseIPv6(address).toByteArray() : address.split(".").map(Number);
 }
 
 /** Drops the zone. ipaddr.js would read `::192.0.2.7` as if it were mapped IPv4. */

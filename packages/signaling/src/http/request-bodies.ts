@@ -8,6 +8,8 @@ const MAX_BYTES = 32 * MIB;
 const MAX_BYTES_PER_ADDRESS = MIB;
 /** What a chunk takes in memory beside its bytes, about. */
 const CHUNK_BYTES = 256;
+/** And a request with its socket. Behind a proxy, this alone bounds an address's sockets. */
+const REQUEST_BYTES = 16 * 1024;
 
 /** Reads request bodies, and bounds the memory of unfinished ones. A body that arrives at once is never refused. */
 export class RequestBodies {
@@ -31,6 +33,7 @@ export class RequestBodies {
       const chunks: Buffer[] = [];
       let [receivedBytes, heldBytes] = [0, 0];
       const finish = (result: string | undefined | typeof NO_ROOM): void => {
+        clearImmediate(unfinished);
         request.off("data", receive).off("end", end).resume();
         this.#hold(address, -heldBytes);
         heldBytes = 0;
@@ -41,10 +44,13 @@ export class RequestBodies {
         receivedBytes += chunk.length;
         if (receivedBytes > maxBytes) return finish(undefined);
         chunks.push(chunk);
-        if (receivedBytes === length) return;
-        heldBytes += chunk.length + CHUNK_BYTES;
-        if (!this.#hold(address, chunk.length + CHUNK_BYTES)) finish(NO_ROOM);
+        if (receivedBytes !== length) hold(chunk.length + CHUNK_BYTES);
       };
+      const hold = (bytes: number): void => {
+        heldBytes += bytes;
+        if (!this.#hold(address, bytes)) finish(NO_ROOM);
+      };
+      const unfinished = setImmediate(hold, REQUEST_BYTES);
       const end = () => finish(Buffer.concat(chunks).toString());
       request.on("data", receive).on("end", end);
       request.on("close", () => finish(undefined));

@@ -53,8 +53,9 @@ export class Routes {
     this.#route(request)
       .then((reply) => {
         if (reply.status === UPGRADE_REQUIRED.status) this.#warnOfProxy(request);
-        // Clients are to go to another server.
-        if (admission.isDraining) response.shouldKeepAlive = false;
+        // Clients are to go to another server. A body that was not read would keep its socket.
+        if (admission.isDraining || (request.method === "POST" && !request.complete))
+          response.shouldKeepAlive = false;
         response.writeHead(reply.status, responseHeaders(reply)).end(bodyOf(reply));
       })
       .catch((error: unknown) => {

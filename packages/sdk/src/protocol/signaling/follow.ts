@@ -4,7 +4,7 @@ import { MAX_SIGNAL_MESSAGE_BYTES } from "./limits.ts";
 const MAX_TICKET_LENGTH = 256;
 
 /*
- * peer -> server, only with the ticket of a segment list
+ * peer -> server, only with the ticket that came with a segment list
  *
  *   { "type": "follow", "ticket": "…" }
  *

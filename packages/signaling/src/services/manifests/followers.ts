@@ -3,7 +3,7 @@ import { TokenBucket } from "../../admission/rate-limits.ts";
 import type { Core } from "../../core.ts";
 import { ensure } from "../../maps.ts";
 import { metric } from "../../monitoring/metrics.ts";
-import { type ConnectionId, type Outgoing, send, wireText } from "../../outgoing.ts";
+import { type ConnectionId, type Outgoing, send, type WireText, wireText } from "../../outgoing.ts";
 import type { Entry, ProcessId } from "../../ports.ts";
 import type { Client, Service } from "../../service.ts";
 import type { PushedSegment } from "./live-tracks.ts";
@@ -18,6 +18,8 @@ const MESSAGES = { perSecond: 16, burst: 64 };
 const REQUESTERS = 128;
 /** Messages in one turn of the event loop. Node reads only 32 STUN requests in a turn, and accepts one connection. */
 const MESSAGES_PER_TURN = 64;
+/** A busy server has few turns, so it sends more in each to be done in this time. */
+const FAN_OUT_MS = 400;
 /** Several processes may send the same list. */
 const REMEMBERED_LISTS = 32;
 
@@ -146,12 +148,22 @@ export class Followers implements Service {
       for (const [address, followers] of byAddress)
         if (!served.includes(address)) recipients.push(...followers);
     }
+    this.#fanOut(text, recipients);
+  }
+
+  #fanOut(text: WireText, recipients: readonly Follower[]): void {
+    const { runtime, clients } = this.#parts;
+    const sinceMs = runtime.now();
     const sendFrom = (start: number): void => {
-      const now = this.#parts.runtime.now();
-      const some = recipients.slice(start, start + MESSAGES_PER_TURN).filter(({ rate }) => rate.take(now));
-      this.#parts.clients.deliver(some.map(({ connection }) => ({ type: "send", to: connection, text })));
+      const now = runtime.now();
+      const end = Math.max(
+        start + MESSAGES_PER_TURN,
+        Math.floor((recipients.length * (now - sinceMs)) / FAN_OUT_MS),
+      );
+      const some = recipients.slice(start, end).filter(({ rate }) => rate.take(now));
+      clients.deliver(some.map(({ connection }) => ({ type: "send", to: connection, text })));
       this.#sent += some.length;
-      if (start + MESSAGES_PER_TURN < recipients.length) setImmediate(sendFrom, start + MESSAGES_PER_TURN);
+      if (end < recipients.length) setImmediate(sendFrom, end);
     };
     sendFrom(0);
   }

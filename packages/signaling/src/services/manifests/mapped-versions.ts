@@ -15,6 +15,9 @@ import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
 /** A copy by rsync or on NFS lags behind the CDN. A live segment may take this long to appear, within a request's 2 s. */
 const MAX_LAG_MS = 1.5 * second;
 const POLL_MS = 50;
+/** A large audience shares a look at a file that has been at rest. No playlist reaches a viewer so quickly after the next write. */
+const SHARED_LOOK_MS = 20;
+const AT_REST_MS = second / 4;
 /** Less does viewers no harm. */
 const REPORTED_LAG_MS = second / 4;
 /** A mapping that had a file so lately is not to blame for a missing one. */
@@ -28,6 +31,7 @@ export class MappedVersions {
   readonly #pauses = new Map<string, Promise<void>>();
   /** The first address that missed it. One client can name anything, so it takes a second one to blame the map. */
   readonly #missedBy: ByteCache<string>;
+  readonly #seenAtMs = new WeakMap<Version, number>();
   readonly #workedAtMs = new Map<OriginMapping, number>();
 
   constructor(parts: VersionParts) {
@@ -36,8 +40,12 @@ export class MappedVersions {
   }
 
   /** Whether the file in a mapped folder is still the one that was read. */
-  async isCurrent(mapped: Mapped, { validators }: Version): Promise<boolean> {
-    return (await this.#tagOf(mapped)) === validators.etag;
+  async isCurrent(mapped: Mapped, version: Version): Promise<boolean> {
+    const nowMs = this.#parts.clock.now();
+    if (nowMs - (this.#seenAtMs.get(version) ?? Number.NEGATIVE_INFINITY) < SHARED_LOOK_MS) return true;
+    const isSame = (await this.#tagOf(mapped)) === version.validators.etag;
+    if (isSame && Date.now() - (version.modifiedAt ?? 0) >= AT_REST_MS) this.#seenAtMs.set(version, nowMs);
+    return isSame;
   }
 
   async find(lookup: Lookup, mapped: Mapped): Promise<Version | Failure> {

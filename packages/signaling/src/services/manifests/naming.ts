@@ -1,8 +1,13 @@
 import { canonicalUrl, withoutPlayerParameters } from "@rivulet/sdk/content";
+import { LRUCache } from "lru-cache";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../../config/options.ts";
+import { ensure } from "../../maps.ts";
 
 export type NamingOptions = Pick<ManifestOptions, "manifestIgnoreQuery" | "manifestIgnorePath">;
+
+/** The parts of the service need the canonical form of a request's URLs several times. */
+const RECENT_URLS = 32;
 
 /** A file, or a byte range of one. */
 interface Located {
@@ -17,9 +22,11 @@ export function canonicalizer(options: NamingOptions): (url: string) => string {
     canonicalUrl({ ignoreQuery, ignorePath }),
     canonicalUrl({ ignoreQuery, ignorePath: [] }),
   ];
+  const recent = new LRUCache<string, string>({ max: RECENT_URLS });
   // An ignored part such as `1%2F..%2Fuploads` would give another folder's file this name.
-  return (url) =>
+  const canonical = (url: string) =>
     (ignorePath.length > 0 && !mayLeaveFolder(url.replace(/\?.*/s, "")) ? byRules : byQuery)(url);
+  return (url) => ensure(recent, url, () => canonical(url));
 }
 
 /**

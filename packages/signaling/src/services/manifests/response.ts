@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { LINKS_TYPE } from "@rivulet/sdk/content";
+import { LINKS_TYPE, TICKET_HEADER } from "@rivulet/sdk/content";
 import type { PageOriginList } from "../../config/page-origin.ts";
 import { type Failure, failed, statusOf } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
@@ -34,7 +34,7 @@ export function corsHeaders(pages: PageOriginList, origin: string | undefined): 
 }
 
 const ALWAYS = {
-  "access-control-expose-headers": `${SIGNATURE_HEADER}, ${LEFT_OUT_HEADER}, retry-after`,
+  "access-control-expose-headers": `${SIGNATURE_HEADER}, ${LEFT_OUT_HEADER}, ${TICKET_HEADER}, retry-after`,
   "cross-origin-resource-policy": "cross-origin",
   "x-content-type-options": "nosniff",
 };
@@ -56,8 +56,16 @@ export function manifestResponse(
 }
 
 /** Never cached: the next one may be longer, and a cache would serve it to those who may no longer read the playlist. */
-export function listResponse({ bytes, signature }: SealedManifest): ManifestResponse {
-  return { status: 200, headers: { ...JSON_HEADERS, [SIGNATURE_HEADER]: signature }, body: bytes };
+export function listResponse(
+  { bytes, signature }: SealedManifest,
+  ticket: string | undefined,
+): ManifestResponse {
+  const headers = {
+    ...JSON_HEADERS,
+    [SIGNATURE_HEADER]: signature,
+    ...(ticket && { [TICKET_HEADER]: ticket }),
+  };
+  return { status: 200, headers, body: bytes };
 }
 
 /** The chain entries that an Accept header requests; undefined when it requests none. */

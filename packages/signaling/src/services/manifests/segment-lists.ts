@@ -1,8 +1,9 @@
-import { type ListedSegment, MAX_PATH_LENGTH, type SegmentList, withoutSession } from "@rivulet/sdk/content";
+import { formatSegmentList, type ListedSegment, MAX_PATH_LENGTH, withoutSession } from "@rivulet/sdk/content";
 import { second } from "@rivulet/sdk/protocol";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
+import { ensure } from "../../maps.ts";
 import { quoted } from "./allowed-origins.ts";
-import { keyFor } from "./cache.ts";
+import { byteCache, keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import { within } from "./clock.ts";
 import type { CommonParts } from "./common-parts.ts";
@@ -19,6 +20,7 @@ import type { PlaylistReader } from "./playlists.ts";
 import type { Section } from "./presentation.ts";
 import { type ListRequest, type NamedRequest, notAllowed } from "./segment-request.ts";
 import { exclusion } from "./segment-rules.ts";
+import type { SealedManifest } from "./signer.ts";
 import { notInToken } from "./token-guard.ts";
 
 /** Segments after the requested one that may be downloaded. */
@@ -29,6 +31,7 @@ const PATIENCE_MS = 2 * second;
 const LINGER_MS = 100;
 /** Of the files that a live viewer offers, only the latest are still wanted. */
 const MAX_LIVE_FILES = 16;
+const SEALED_BYTES = 256 * 1024;
 /** The service's own limits that concern all viewers. */
 const FOR_ALL: ReadonlySet<FailureCode> = new Set(["too-many-bytes", "too-many-fetches"]);
 
@@ -38,6 +41,12 @@ interface SegmentListsParts extends CommonParts {
   readonly liveTracks: LiveTracks;
   readonly positions: PlaylistPositions;
   readonly reader: PlaylistReader;
+}
+
+interface Listed {
+  readonly list: SealedManifest;
+  /** See `Tickets`. */
+  readonly ticket: string | undefined;
 }
 
 /** One segment of a response. */
@@ -68,13 +77,15 @@ export class SegmentLists {
   /** Lists that lack the awaited segment, because the queue was full or time ran out. */
   overloads = 0;
   readonly #parts: SegmentListsParts;
+  /** By their text, which is the same for a live audience without signatures. */
+  readonly #sealed = byteCache<SealedManifest>(SEALED_BYTES, ({ bytes }) => bytes.length);
 
   constructor(parts: SegmentListsParts) {
     this.#parts = parts;
   }
 
-  async listOf(request: ListRequest | NamedRequest, caller: Caller): Promise<SegmentList | Failure> {
-    const { clock, options, liveTracks, problems } = this.#parts;
+  async listOf(request: ListRequest | NamedRequest, caller: Caller): Promise<Listed | Failure> {
+    const { clock, options, liveTracks, problems, signer } = this.#parts;
     const { playlist } = request;
     const isNamed = request.type === "named";
     const follow = isNamed ? request.follow : undefined;
@@ -96,7 +107,8 @@ export class SegmentLists {
     const admission = viewing?.admission;
     const ticket =
       follow && admission && liveTracks.ticketFor(admission, keyFor(playlist.href, follow.group), caller);
-    return { isLive: call.isLive, ticket, segments };
+    const text = formatSegmentList({ isLive: call.isLive, segments });
+    return { list: ensure(this.#sealed, text, () => signer.seal(text)), ticket };
   }
 
   /** The page has named the segments, and the ledger decides which are worth a download. */

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { formatSegmentList, MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
+import { MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
 import type { ManifestServiceInfo, WelcomeMessage } from "@rivulet/sdk/protocol";
 import { FetchAllowance } from "../../admission/rate-limits.ts";
 import { readOriginMapping } from "../../config/origin-mapping.ts";
@@ -231,7 +231,7 @@ export class ManifestService implements Service {
     if (request.type === "named" && request.token && origins.check(playlist).type === "allowed")
       problems.token(playlist, request.token);
     const found = await lists.listOf(request, { ...page, charge, session: this.#sessionOf(playlist, page) });
-    return "type" in found ? found : listResponse(this.#parts.signer.seal(formatSegmentList(found)));
+    return "type" in found ? found : listResponse(found.list, found.ticket);
   }
 
   async #find(query: string, caller: Caller): Promise<Served | Failure> {

@@ -1,4 +1,3 @@
-import { isIPv4 } from "node:net";
 import { addressBytes } from "../../admission/client-address.ts";
 
 /*
@@ -88,13 +87,14 @@ export function encodeBindingResponse(
       [ATTRIBUTES.unknownAttributes, types],
     ]);
   }
-  const address = addressBytes(source.address).map((byte, at) => byte ^ id.readUInt8(at));
+  const address = addressBytes(source.address);
   const port = source.port ^ (MAGIC_COOKIE >>> 16);
-  const value = Buffer.of(0, isIPv4(source.address) ? 1 : 2, port >> 8, port & 0xff, ...address);
+  const value = [0, address.length === 4 ? 1 : 2, port >> 8, port & 0xff];
+  for (let at = 0; at < address.length; at++) value.push((address[at] ?? 0) ^ (id[at] ?? 0));
   return encode(TYPES.success, request, [[ATTRIBUTES.xorMappedAddress, value]]);
 }
 
-type Attribute = readonly [type: number, value: Buffer];
+type Attribute = readonly [type: number, value: ArrayLike<number>];
 
 function encode(
   type: number,
@@ -103,15 +103,15 @@ function encode(
 ): Buffer {
   let length = hasFingerprint ? FINGERPRINT_BYTES : 0;
   for (const [, value] of attributes) length += 4 + padded(value.length);
-  const bytes = Buffer.alloc(HEADER_BYTES + length);
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + length).fill(0);
   bytes.writeUInt16BE(type, 0);
   bytes.writeUInt16BE(length, 2);
-  id.copy(bytes, COOKIE_AT);
+  bytes.set(id, COOKIE_AT);
   let at = HEADER_BYTES;
   for (const [name, value] of attributes) {
     bytes.writeUInt16BE(name, at);
     bytes.writeUInt16BE(value.length, at + 2);
-    value.copy(bytes, at + 4);
+    bytes.set(value, at + 4);
     at += 4 + padded(value.length);
   }
   if (hasFingerprint) {

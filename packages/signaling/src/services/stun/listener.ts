@@ -4,6 +4,7 @@ import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { RivuletError, second } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../../config/options.ts";
+import { ifValid } from "../../json/read.ts";
 import type { WordCounts } from "../../monitoring/counts.ts";
 import type { Runtime } from "../../ports.ts";
 import type { StunResponder, StunResult } from "./responder.ts";
@@ -31,6 +32,8 @@ const WILDCARDS = ["0.0.0.0", "::"];
 const UNAVAILABLE: ReadonlySet<string | undefined> = new Set(["EADDRNOTAVAIL", "EAFNOSUPPORT"]);
 /** Responses that wait for a saturated link; clients retransmit what is dropped beyond it. */
 const MAX_QUEUED_RESPONSES = 1024;
+/** Linux's default holds the requests that 20,000 viewers send in 10 ms, which is less than a garbage collection takes. */
+const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 
 /**
  * The UDP sockets of the STUN server, one for each local address. A wildcard socket would respond from the address that
@@ -132,13 +135,23 @@ export class StunListener {
 
   /** Resolves with the error, if there is one. */
   async #bind(address: string): Promise<NodeJS.ErrnoException | undefined> {
-    const socket = createSocket(isIPv4(address) ? { type: "udp4" } : { type: "udp6", ipv6Only: true });
+    const family = isIPv4(address) ? 4 : 6;
+    const socket = createSocket({
+      type: `udp${family}`,
+      ipv6Only: family === 6,
+      // Node would pass the address of each response through the resolver.
+      lookup: (literal, _options, found) => found(null, literal, family),
+    });
     try {
-      await once(socket.bind({ address, port: this.#port, exclusive: true }), "listening");
+      const listening = once(socket, "listening");
+      socket.bind({ address, port: this.#port, exclusive: true });
+      await listening;
     } catch (error) {
       socket.close();
       return error as NodeJS.ErrnoException;
     }
+    // The system may grant less, or nothing.
+    ifValid(() => socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES));
     this.#port = socket.address().port;
     this.#sockets.set(address, socket);
     socket.on("message", (bytes, source) => this.#receive(socket, bytes, source));

@@ -1,3 +1,4 @@
+import { isIPv4 } from "node:net";
 import type { Random } from "@rivulet/sdk/protocol";
 import { addressKey, plainAddress } from "../../admission/client-address.ts";
 import { type LimitScale, TokenBucket, UNSCALED } from "../../admission/rate-limits.ts";
@@ -51,20 +52,23 @@ export class StunResponder {
   ): StunVerdict {
     // Nothing can be sent to port 0.
     const request = source.port === 0 ? undefined : decodeBindingRequest(bytes);
-    const address = request && plainAddress(source.address);
+    // A socket's IPv4 address is plain, and its own key. Most of an audience's cost is here.
+    const isV4 = isIPv4(source.address);
+    const address = isV4 ? source.address : plainAddress(source.address);
     if (!request || !address) return { result: "malformed" };
-    const cost = 1 / this.#scaleOf(addressKey(address));
+    const key = isV4 ? address : addressKey(address);
+    const cost = 1 / this.#scaleOf(key);
     // The source's own limit first: one that exceeds it takes nothing from the others.
-    if (!this.#bucketOf(address).take(now, cost) || !this.#all.take(now)) return { result: "rate-limited" };
+    if (!this.#bucketOf(key).take(now, cost) || !this.#all.take(now)) return { result: "rate-limited" };
     return {
       result: request.unknown.length > 0 ? "unknown-attribute" : "success",
       response: encodeBindingResponse(request, { address, port: source.port }),
     };
   }
 
-  #bucketOf(address: string): TokenBucket {
+  #bucketOf(key: string): TokenBucket {
     let hash = this.#seed;
-    for (const character of addressKey(address)) hash = Math.imul(hash ^ character.charCodeAt(0), FNV_PRIME);
+    for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), FNV_PRIME);
     const index = Math.imul(hash ^ (hash >>> 15), FNV_PRIME) >>> (32 - BUCKET_BITS);
     const perSecond = this.#rates.stunAddressRate;
     const burst = ADDRESS_BURST_SECONDS * perSecond;

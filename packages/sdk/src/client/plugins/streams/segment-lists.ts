@@ -1,7 +1,7 @@
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import { asRivuletError, type RivuletError } from "../../../base/errors.ts";
-import { type ListedSegment, parseSegmentList, type SegmentList } from "../../../content/segment-list.ts";
-import type { SegmentQuery } from "../../../content/segment-query.ts";
+import { type ListedSegment, parseSegmentList } from "../../../content/segment-list.ts";
+import { type SegmentQuery, TICKET_HEADER } from "../../../content/segment-query.ts";
 import type { ManifestServiceInfo, SegmentsMessage } from "../../../protocol/signaling/index.ts";
 import { type ManifestFile, SIGNATURE_HEADER } from "../../manifest/manifest-loader.ts";
 import { serviceUrl } from "../../streams/service-offer.ts";
@@ -43,10 +43,17 @@ export class SegmentLists {
     this.#parts.offer.listeners.delete(this.#receive);
   }
 
-  /** Settles with a track's next pushed list. Undefined if none is expected, or this page is to request the segment for all. */
-  pushed(name: string): Promise<void> | undefined {
+  /**
+   * Settles with a track's next pushed list. Undefined if the segment with this canonical URL is not expected in it, or this page is
+   * to request it for all.
+   */
+  pushed(name: string, url: string): Promise<void> | undefined {
     const track = this.#tracks.get(name);
-    if (!track?.oneIn || this.#parts.environment.random.next() * track.oneIn < 1) return undefined;
+    const last = track?.pushed?.[0]?.url ?? url;
+    // They differ only in their numbers.
+    const isNewer = url.length === last.length ? url > last : url.length > last.length;
+    if (!track?.oneIn || !isNewer || this.#parts.environment.random.next() * track.oneIn < 1)
+      return undefined;
     // If it fails to come, the page does not wait again.
     track.oneIn = undefined;
     return new Promise((resolve) => {
@@ -87,9 +94,7 @@ export class SegmentLists {
   async #load(query: SegmentQuery): Promise<void> {
     const file = this.#parts.service.named ? this.#posted(query) : this.#released(query);
     if (!file) return;
-    const { segments, ticket } = await this.#read(file);
-    if (ticket) this.#parts.offer.follow?.(ticket);
-    await this.#parts.onList(segments);
+    await this.#parts.onList(await this.#read(file));
   }
 
   /** A list that is invalid is like one that never came. */
@@ -99,7 +104,7 @@ export class SegmentLists {
     track.oneIn = oneIn;
     const fetch = async () => new Response(list, { headers: { [SIGNATURE_HEADER]: signature } });
     this.#read({ ...this.#file({}), fetch })
-      .then(({ segments }) => {
+      .then((segments) => {
         const all = [...(track.pushed ?? []), ...segments];
         track.pushed = segments;
         return this.#parts.onList(all);
@@ -108,9 +113,9 @@ export class SegmentLists {
       .then(() => track.onPushed?.());
   };
 
-  async #read(file: ManifestFile): Promise<SegmentList> {
+  async #read(file: ManifestFile): Promise<readonly ListedSegment[]> {
     const { bytes } = await this.#parts.sources.download(file);
-    return parseSegmentList(new TextDecoder().decode(bytes));
+    return parseSegmentList(new TextDecoder().decode(bytes)).segments;
   }
 
   /** A string is sent as `text/plain`, which needs no CORS preflight. */
@@ -118,7 +123,13 @@ export class SegmentLists {
     // Proxies route by it.
     const file = this.#file(this.#parts.service.mapped ? { mapped: "1" } : {});
     const body = JSON.stringify(query);
-    return { ...file, fetch: (url, init) => file.fetch(url, { ...init, method: "POST", body }) };
+    const fetch: ManifestFile["fetch"] = async (url, init) => {
+      const response = await file.fetch(url, { ...init, method: "POST", body });
+      const ticket = response.headers.get(TICKET_HEADER);
+      if (ticket) this.#parts.offer.follow?.(ticket);
+      return response;
+    };
+    return { ...file, fetch };
   }
 
   /** An older server finds the next segments itself. It would hash a live stream for a manifest instead. */

@@ -255,9 +255,9 @@ export class ServiceStream implements StreamHashes {
     if (!this.#passed.has(segment) && !(await this.#ownOf(segment, wait)) && !this.#passed.has(segment))
       return;
     if (!this.#listed(segment)) await wait.forList(this.#lists.loading(segment.track));
-    // Only a new segment is pushed. Half of the time is left for a request.
-    if (!this.#listed(segment) && segment.next.length === 0)
-      await wait.for(this.#lists.pushed(segment.track), wait.listMs / 2);
+    // For all of the time: if a crowd sent requests whenever a list was late, the next one would be later.
+    if (!this.#listed(segment))
+      await wait.forList(this.#lists.pushed(segment.track, this.#names.pathOf(segment)));
     const file = this.#listed(segment);
     if (file || wait.listMs <= 0) {
       const ahead = file ? this.#segments.ahead(file, MIN_AHEAD) : 0;
