@@ -151,7 +151,8 @@ export class SimTracker {
     const outOfBand = pairs.some((pair) => this.outOfBand.has(pair));
     if (!this.#members.get(from.peer)?.up && !outOfBand) return;
     const receiver = this.#directory.member(to, step.content);
-    if (this.options.isExact && receiver && isOffer(step.signal)) this.#directory.dialled(receiver);
+    if (this.options.isExact && receiver && isOffer(step.signal))
+      this.#directory.swarm(step.content)?.dialled(receiver);
     this.#queue.after(2 * this.options.latencyMs, () => {
       const introduced = { ...step, type: "introduced", from: from.peer } as const;
       if (outOfBand || this.#reaches(from.peer, to)) return this.#members.get(to)?.host.input(introduced);

@@ -83,3 +83,34 @@ for (const [whose, options] of [
     assert.equal((await fetch(httpUrl(server, "/healthz"))).status, 200);
   });
 }
+
+test("an address that is nearly full loses its own idle sockets, and no other's", () => {
+  const guard = new SocketGuard({ maxConnections: 100, maxConnectionsPerAddress: 2, closeIdle: assert.fail });
+  const [idle, busy, foreign] = ["192.0.2.1", "192.0.2.1", "192.0.2.2"].map(
+    (address) => new NotedSocket(address),
+  );
+  for (const socket of [idle, busy, foreign]) {
+    guard.admit(socket ?? assert.fail());
+    guard.idle(socket ?? assert.fail());
+  }
+  guard.busy(busy ?? assert.fail());
+  for (let n = 0; n < 9; n++) guard.admit(new NotedSocket("192.0.2.1"));
+  assert.deepEqual(
+    [idle, busy, foreign].map((socket) => socket?.isDestroyed),
+    [true, false, false],
+  );
+});
+
+test("with an origin map, an address's viewers have sockets for their requests too", async (t) => {
+  const server = await runningServer(t, {
+    maxConnectionsPerAddress: 10,
+    originMap: ["https://cdn.example/=."],
+  });
+  const sockets = Array.from({ length: 30 }, () => connect(server.port, "127.0.0.1"));
+  t.after(() => sockets.map((socket) => socket.destroy()));
+  for (const _round of [1, 2])
+    for (const socket of sockets) {
+      socket.write("GET /healthz HTTP/1.1\r\nHost: signal.example\r\n\r\n");
+      await once(socket, "data", { signal: AbortSignal.timeout(20_000) });
+    }
+});

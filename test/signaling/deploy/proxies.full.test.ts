@@ -162,6 +162,19 @@ for (const { name, start, trustProxy } of EXAMPLES) {
       assert.match(await ask(proxy, `/manifest?${query}`, "127.0.0.1", ""), /photo-0\.jpg.*photo-99\.jpg/s);
     });
 
+    test("segment lists of an origin map reach all processes", async (t) => {
+      const servers = await Promise.all([1, 2, 3].map((n) => namedServer(t, `process ${n}`)));
+      const proxy = await start(servers.map(({ port }) => port));
+      t.after(() => proxy.stop());
+      const reached = new Set<string>();
+      for (let n = 0; n < 9; n++)
+        reached.add(await ask(proxy, "/segments?playlist=a&mapped=1", "127.0.0.1", ""));
+      assert.deepEqual(
+        [...reached].sort(),
+        servers.map(({ name }) => name),
+      );
+    });
+
     test("requests for segment lists reuse their upstream connections", async (t) => {
       const { server, port } = await namedServer(t, "process");
       const sockets = new Set<unknown>();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "@rivulet/sdk/protocol";
 import { Directory, type DirectoryLimits } from "#signaling/rivulet/directory.ts";
-import { randomPeers } from "#signaling/rivulet/peer-selection.ts";
+import { randomPeers, rankedPeers } from "#signaling/rivulet/peer-selection.ts";
 import { contentNo, identity } from "../../support/signaling/identities.ts";
 
 const SWARMY: DirectoryLimits = {
@@ -193,7 +193,7 @@ test("a peer that was dialled as often as it said it may be is full until it say
   const dial = () => {
     const member = inner.member(peer(1), contentNo(0));
     assert.ok(member);
-    inner.dialled(member);
+    inner.swarm(contentNo(0))?.dialled(member);
   };
   const offer = (free: number) => {
     const who = { peer: peer(1), address: addressOf(1), group: "", isSuperPeer: false };
@@ -220,4 +220,18 @@ test("file swarms get half of each limit on swarms, and manifests the rest", () 
       limit,
     );
   }
+});
+
+test("the few peers with a free connection are found among thousands of full ones, which still count as members", () => {
+  const choose = rankedPeers({ random: seededRandom(1), randomShare: 0.3 });
+  const inner = new Directory({ ...SWARMY, maxMembersPerRoom: 10_000 }, choose);
+  const announce = (n: number, free: number, want: number) =>
+    inner.announce(
+      { peer: peer(n), address: addressOf(n), group: "", isSuperPeer: false },
+      { content: contentNo(0), want, complete: false, free },
+      0,
+    );
+  for (let n = 1; n <= 9000; n++) announce(n, n <= 5 ? 1 : 0, 0);
+  const listing = announce(9001, 1, 12);
+  assert.deepEqual(listing.outcome === "listed" && [listing.peers.length, listing.members], [5, 9001]);
 });

@@ -24,6 +24,11 @@ export class HandClock implements Clock {
     return this.#timers.size;
   }
 
+  /** Until the next timer. */
+  get nextInMs(): number {
+    return Math.min(...Array.from(this.#timers.values(), ({ atMs }) => atMs)) - this.#nowMs;
+  }
+
   now(): number {
     return this.#nowMs;
   }

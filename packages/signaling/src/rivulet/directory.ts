@@ -301,11 +301,6 @@ export class Directory {
     return byText.get(content);
   }
 
-  /** An offer was sent to this member, which has one free connection less until it announces again. */
-  dialled(member: Member): void {
-    if (member.free) member.free -= 1;
-  }
-
   /** The replicated members of a swarm that are connected here, as other processes are sent them. */
   entries(content: ContentId, now: number): { readonly peer: PeerId; readonly entry: Entry }[] {
     const members = this.#swarms.get(content)?.members ?? [];

@@ -59,7 +59,7 @@ export class Introductions {
     const receiver = swarm?.get(to);
     if (!sender || sender.home !== undefined || !receiver || receiver === sender) return undefined;
     if (!swarm?.mayMeet(sender, receiver)) return undefined;
-    if (step === "offer") directory.dialled(receiver);
+    if (step === "offer") swarm.dialled(receiver);
     const text = [BEFORE_FROM, asWireText(sender.peer), rest];
     const { home } = receiver;
     if (home === undefined) {

@@ -121,12 +121,12 @@ function routeOf(other: Member, asker: Member): ReturnType<typeof directRoute> {
   return isInside ? "likely" : directRoute(other.nat, asker.nat);
 }
 
-/** Bounds the work for a response in a swarm where nearly nobody accepts connections. */
+/** Bounds the work for a response in a swarm where nearly nobody may meet the asker. */
 const MAX_DRAWN = 1024;
 
 /** Candidates in random order. */
 function* candidates(swarm: Swarm, asker: Member, random: Random): Generator<Member> {
-  const size = asker.complete ? swarm.incompleteSize : swarm.drawableSize;
+  const size = asker.complete ? swarm.incompleteSize : swarm.openSize;
   let left = MAX_DRAWN;
   for (const position of randomOrder(size, random)) {
     const other = swarm.at(position);

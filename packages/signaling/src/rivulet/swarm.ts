@@ -59,8 +59,10 @@ export class Swarm {
   /** The address whose peer joined first. */
   readonly openedBy: string;
   readonly #members = new Map<string, Member>();
+  /** Each drawable member is in one of these three. Most of a large audience is full, and must not slow the search for the rest. */
   readonly #incomplete = new RandomSet<Member>();
   readonly #complete = new RandomSet<Member>();
+  readonly #full = new RandomSet<Member>();
   readonly #groups = new Map<string, RandomSet<Member, "positionInGroup">>();
   /** The members with a gate, by site. */
   #viewers: CountMap | undefined;
@@ -108,7 +110,7 @@ export class Swarm {
 
   /** Members that are not barred. Only these are drawn, so a small share of a large audience still finds each other. */
   get drawableSize(): number {
-    return this.#incomplete.size + this.#complete.size;
+    return this.openSize + this.#full.size;
   }
 
   get hasGates(): boolean {
@@ -149,12 +151,17 @@ export class Swarm {
     return Math.max(drawableSize, this.#siteGroups?.size ? gate.minViewers : this.viewersOf(gate));
   }
 
-  /** Drawable members that still lack something. */
+  /** Drawable members that accept a connection. */
+  get openSize(): number {
+    return this.#incomplete.size + this.#complete.size;
+  }
+
+  /** Those of them that still lack something. */
   get incompleteSize(): number {
     return this.#incomplete.size;
   }
 
-  /** The incomplete members come first, then the complete ones; undefined beyond the last. */
+  /** Of those that accept a connection, the incomplete members come first, then the complete ones; undefined beyond the last. */
   at(position: number): Member | undefined {
     const complete = position - this.#incomplete.size;
     return complete < 0 ? this.#incomplete.items[position] : this.#complete.items[complete];
@@ -182,6 +189,14 @@ export class Swarm {
     if (member.isSeeder) this.#part?.seeders.add(member);
     this.#setOf(member).add(member);
     ensure(this.#groups, member.group, () => new RandomSet("positionInGroup")).add(member);
+  }
+
+  /** The member was sent an offer, which takes one of its free connections. */
+  dialled(member: Member): void {
+    if (!member.free) return;
+    const part = this.within(member);
+    if (member.free === 1 && part.#setOf(member).delete(member)) part.#full.add(member);
+    member.free -= 1;
   }
 
   remove(peer: PeerId): boolean {
@@ -215,7 +230,8 @@ export class Swarm {
     this.#viewers.add(gate.site, change);
   }
 
-  #setOf({ complete }: Member): RandomSet<Member> {
+  #setOf({ complete, free }: Member): RandomSet<Member> {
+    if (free === 0) return this.#full;
     return complete ? this.#complete : this.#incomplete;
   }
 }

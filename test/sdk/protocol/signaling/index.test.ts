@@ -50,6 +50,7 @@ const CLIENT_VECTORS: readonly (readonly [ClientMessage, string])[] = [
     `{"type":"introduce","to":"${P}","content":"${C}","dial":"${D}","signal":{"type":"offer","sdp":"v=0\\r\\n"}}`,
   ],
   [{ type: "ping" }, `{"type":"ping"}`],
+  [{ type: "follow", ticket: "a.b" }, `{"type":"follow","ticket":"a.b"}`],
   [
     { type: "hello", version: 1, peer, secret: S, policy: true },
     `{"type":"hello","version":1,"peer":"${P}","secret":"${S}","policy":true}`,
@@ -57,6 +58,10 @@ const CLIENT_VECTORS: readonly (readonly [ClientMessage, string])[] = [
 ];
 
 const SERVER_VECTORS: readonly (readonly [ServerMessage, string])[] = [
+  [
+    { type: "segments", track: "https://cdn.example/s*.ts", oneIn: 3, list: "{}", signature: "a" },
+    `{"type":"segments","track":"https://cdn.example/s*.ts","oneIn":3,"list":"{}","signature":"a"}`,
+  ],
   [
     { type: "welcome", version: 1, heartbeatMs: 30_000 },
     `{"type":"welcome","version":1,"heartbeatMs":30000}`,
@@ -134,6 +139,7 @@ test("every field of every peer's message is checked, and required unless it is 
         const code = field === "type" && wrong === "x" ? "message-unknown-type" : "message-malformed";
         if (wrong === undefined && OPTIONAL.has(field)) continue;
         if (field === "signal" && typeof wrong === "object" && wrong && !Array.isArray(wrong)) continue;
+        if (field === "ticket" && wrong === "x") continue;
         assert.throws(
           () => decodeClientMessage(changed(text, { [field]: wrong })),
           failsWith(code),

@@ -238,3 +238,39 @@ test("a token in the path is not logged, and a flood of one cause hides no other
   assert.match(warnings.at(-1) ?? "", /\d\/0\.ts" responded with HTTP 503/);
   assert.doesNotMatch(warnings.join(), /secret/);
 });
+
+test("S3's 403 for a live segment that is not there yet is no refused login", async (t) => {
+  const origin = await cdn(t, (url) => (url.pathname === "/0.ts" ? byPath(url) : 403));
+  const { post, warnings } = await titleStage(t, [origin.url]);
+  const before = warnings.length;
+  await post(["/0.ts"], { live: true, ...saved(origin.url, 1e6) });
+  assert.deepEqual(
+    [await post(["/1.ts"], { live: true }), origin.playlists(), warnings.length],
+    [{}, [], before],
+  );
+});
+
+for (const [status, expected] of [
+  [500, "502 origin-failed"],
+  [503, { "/0.ts?token=1": hashOf("/0.ts".padEnd(1000)) }],
+] as const)
+  test(`after HTTP ${status}, a viewer ${status === 500 ? "loses" : "keeps"} the hashes of its URLs, and gets no others`, async (t) => {
+    let isFailing = false;
+    const origin = await cdn(t, (url) => (isFailing ? status : byPath(url)));
+    const { post, clock } = await titleStage(t, [origin.url]);
+    await post(names(0, 3, "?token=2"), saved(origin.url, 1e6));
+    await post(names(0, 2, "?token=1"));
+    isFailing = true;
+    clock.pass(500);
+    assert.deepEqual(
+      [await post(["/0.ts?token=1"]), await post(["/2.ts?token=1"])],
+      [expected, "502 origin-failed"],
+    );
+  });
+
+test("Vary: User-Agent does not prevent sharing", async (t) => {
+  const url = await serve(t, (_request, response) =>
+    response.writeHead(200, { vary: "User-Agent" }).end("bytes"),
+  );
+  assert.deepEqual(await (await titleStage(t, [url])).postSecond(["/0.ts"]), { "/0.ts": hashOf("bytes") });
+});

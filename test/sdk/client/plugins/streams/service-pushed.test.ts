@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import type { RivuletOptions } from "#sdk/client/options.ts";
+import type { SegmentsMessage } from "#sdk/protocol/signaling/index.ts";
+import { openStreamSite, SEGMENT_BYTES, tracker } from "#test/support/client/stream-site.ts";
+import { httpUrl } from "#test/support/signaling/running-server.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+
+const EVENT = "/event/index.m3u8";
+/** As in an audience of millions: this page is never the one to request a segment. */
+const IN_A_CROWD = { oneIn: 0xffff };
+
+/** Ann and Bob have played four segments of a live stream, and Bob has been pushed the fifth. */
+async function event(t: TestContext, { isPinned = false } = {}) {
+  const site = await openStreamSite(t, (url) => ({
+    origins: [],
+    originMap: [`${url}/event/=${url}/event/`],
+  }));
+  const segments = site.film("/event", 12).map((segment) => ({ ...segment, live: true }));
+  const { x } = await (await fetch(httpUrl(site.server, "/manifest-key"))).json();
+  const options: Partial<RivuletOptions> = isPinned ? { manifestKey: x } : {};
+  const socket = {
+    pushed: [] as string[],
+    edit: (message: SegmentsMessage): SegmentsMessage | undefined => message,
+  };
+  const watched: typeof tracker = (given) =>
+    tracker({
+      ...given,
+      onSegments(message) {
+        const edited = socket.edit(message);
+        if (edited) given.onSegments?.(edited);
+        socket.pushed.push(message.list);
+      },
+    });
+  const [ann, bob] = [site.viewer(), site.viewer(options, { tracker: watched })];
+  const one = (n: number) => segments.slice(n, n + 1);
+  await ann.load(EVENT, one(0));
+  await bob.follow(EVENT, one(0));
+  await waitFor(() => ann.rivulet.stats.peers.length > 0);
+  /** Ann's player is the first to need it, and has little time. */
+  const lead = async (n: number) => {
+    await ann.play(EVENT, one(n), 1500);
+    await waitFor(() => socket.pushed.some((list) => list.includes(`seg-${n}.ts`)));
+  };
+  for (const n of [1, 2, 3]) {
+    await ann.load(EVENT, one(n));
+    await bob.play(EVENT, one(n));
+  }
+  /** How many requests Bob makes for a segment, and whether he gets it from Ann. */
+  const cost = async (play: () => Promise<unknown>) => {
+    const before = [bob.serviceRequests().length, bob.rivulet.stats.peerBytes] as const;
+    await play();
+    return {
+      requests: bob.serviceRequests().length - before[0],
+      isShared: bob.rivulet.stats.peerBytes - before[1] >= SEGMENT_BYTES,
+    };
+  };
+  return { ann, bob, one, lead, cost, socket, segments };
+}
+
+for (const isPinned of [false, true])
+  test(`a live viewer shares by pushed lists, without a request${isPinned ? ", with manifestKey" : ""}`, async (t) => {
+    const { bob, one, lead, cost, socket } = await event(t, { isPinned });
+    socket.edit = (message) => ({ ...message, ...IN_A_CROWD });
+    for (const n of [4, 5, 6])
+      assert.deepEqual(await cost(() => lead(n).then(() => bob.play(EVENT, one(n)))), {
+        requests: 0,
+        isShared: true,
+      });
+    assert.deepEqual(bob.of("problem"), []);
+  });
+
+test("a pushed list that is not signed with manifestKey is not used", async (t) => {
+  const { bob, one, lead, cost, socket } = await event(t, { isPinned: true });
+  socket.edit = (message) => ({ ...message, list: `${message.list} ` });
+  assert.deepEqual(await cost(() => lead(4).then(() => bob.play(EVENT, one(4)))), {
+    requests: 1,
+    isShared: true,
+  });
+});
+
+test("in a crowd a viewer waits for the list of a new segment, but requests that of an older one", async (t) => {
+  const { bob, one, lead, cost, socket } = await event(t);
+  socket.edit = (message) => ({ ...message, ...IN_A_CROWD });
+  await lead(4);
+  await bob.play(EVENT, one(4));
+  assert.equal((await cost(() => Promise.all([bob.play(EVENT, one(5)), lead(5)]))).requests, 0);
+  await lead(9);
+  assert.ok((await cost(() => bob.play(EVENT, one(6), 1500))).requests > 0);
+});
+
+test("a viewer whose lists stop coming loads one segment from the origin, and then requests them again", async (t) => {
+  const { bob, one, lead, cost, socket } = await event(t);
+  socket.edit = (message) => ({ ...message, ...IN_A_CROWD });
+  await lead(4);
+  await bob.play(EVENT, one(4));
+  socket.edit = () => undefined;
+  await lead(5);
+  assert.equal((await cost(() => bob.play(EVENT, one(5), 1500))).isShared, false);
+  assert.equal((await cost(() => lead(6).then(() => bob.play(EVENT, one(6))))).isShared, true);
+});

@@ -1,0 +1,110 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { packager, rightHashes, segmentBytes } from "#test/support/signaling/live-stage.ts";
+import { serve } from "#test/support/signaling/manifest-stage.ts";
+import { hashOf, titleStage } from "#test/support/signaling/title-stage.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+
+/** `target`: in place of the folder. */
+async function stage(t: TestContext, gate?: Parameters<typeof packager>[1], target?: string) {
+  const site = await packager(t, gate);
+  const service = await titleStage(t, [], { originMap: [`${site.base}=${target ?? site.folder}`] });
+  const ask = async (name: string, address = "a", live = true) => {
+    const listed = await service.post([`/live/${name}`], { live, address });
+    return typeof listed === "string" ? listed : Object.values(listed);
+  };
+  /** Lets this much time pass while the service waits for a file. */
+  const wait = async (ms: number) => {
+    for (let left = ms; left > 0; left -= 50) {
+      await waitFor(() => service.clock.nextInMs <= 50);
+      service.clock.pass(50);
+    }
+  };
+  const problems = () =>
+    service.service
+      .status()
+      .service.problems.map(({ message }) => message)
+      .join("\n");
+  return { ...site, ...service, ask, wait, problems };
+}
+
+const right = (name: string) => Object.values(rightHashes(name));
+/** A CDN that has each segment, whatever the folder has. */
+const hasAll: Parameters<typeof packager>[1] = ({ pathname }, response) =>
+  response.writeHead(200, { "content-length": 5000 }).end(segmentBytes(pathname.replace(/.*\//, "")));
+
+test("a live segment that reaches the folder late is waited for, and the folder is reported as late", async (t) => {
+  const { ask, wait, write, requests, problems, clock } = await stage(t, hasAll);
+  const asked = Promise.all([ask("0.ts", "a"), ask("0.ts", "b")]);
+  await wait(400);
+  await waitFor(() => clock.nextInMs <= 50);
+  assert.deepEqual(requests, []);
+  write("0.ts");
+  clock.pass(50);
+  assert.deepEqual(await asked, [right("0.ts"), right("0.ts")]);
+  assert.match(problems(), /^the folder of --origin-map is late.* 450 ms[^\n]*$/);
+});
+
+test("a copy that is shorter than the CDN's is listed once it is complete", async (t) => {
+  const { ask, wait, write, clock } = await stage(t, hasAll);
+  write("0.ts", { bytes: segmentBytes("0.ts").subarray(0, 2000) });
+  const asked = ask("0.ts");
+  await wait(100);
+  await waitFor(() => clock.nextInMs <= 50);
+  write("0.ts");
+  clock.pass(50);
+  assert.deepEqual(await asked, right("0.ts"));
+});
+
+test("a mapping that has no file is blamed; a missing file of one that works is reported only with a second address", async (t) => {
+  const wrong = await stage(t);
+  assert.equal(await wrong.ask("0.ts", "a", false), "502 origin-map-mismatch");
+  assert.match(wrong.problems(), /prefix and target/);
+  const { ask, write, problems, requests } = await stage(t);
+  write("0.ts");
+  await ask("0.ts");
+  assert.deepEqual([await ask("1.ts", "a", false), problems()], ["404 resource-missing", ""]);
+  await ask("1.ts", "b", false);
+  assert.match(problems(), /1\.ts" is missing from the folder/);
+  assert.deepEqual(requests, ["HEAD 0.ts"]);
+});
+
+test("an empty segment is left out, and nothing is blamed", async (t) => {
+  const { ask, write, problems } = await stage(t);
+  write("0.ts", { bytes: Buffer.alloc(0) });
+  assert.deepEqual([await ask("0.ts"), problems()], [[], ""]);
+});
+
+test("a HEAD response without a length is followed by a request for one byte", async (t) => {
+  const { ask, write, requests } = await stage(t, (_url, response, { method }) =>
+    method === "HEAD"
+      ? response.end()
+      : response.writeHead(206, { "content-range": "bytes 0-0/5000" }).end("x"),
+  );
+  write("0.ts");
+  write("1.ts", { bytes: segmentBytes("1.ts", 6000) });
+  assert.deepEqual([await ask("0.ts"), await ask("1.ts")], [right("0.ts"), "502 origin-map-mismatch"]);
+  assert.deepEqual(requests.slice(0, 2), ["HEAD 0.ts", "GET 0.ts"]);
+});
+
+test("a segment that the CDN has stored compressed is not compared by its length", async (t) => {
+  const { ask, write } = await stage(
+    t,
+    (_url, response) => void response.setHeader("content-encoding", "gzip"),
+  );
+  write("0.ts");
+  assert.equal(await ask("0.ts"), "502 content-encoded");
+});
+
+test("a mapping's target may redirect within itself, and nowhere else", async (t) => {
+  const inside = await serve(t, ({ url = "" }, response) => {
+    const location = { "/out/0.ts": "/out/v2/0.ts", "/out/1.ts": "/admin/1.ts" }[url];
+    if (location) response.writeHead(302, { location }).end();
+    else response.end(segmentBytes(url.replace(/.*\//, "")));
+  });
+  const { ask } = await stage(t, hasAll, `${inside}/out/`);
+  assert.deepEqual(
+    [await ask("0.ts"), await ask("1.ts")],
+    [[hashOf(segmentBytes("0.ts"))], "502 origin-map-mismatch"],
+  );
+});

@@ -1,0 +1,146 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { basename, join } from "node:path";
+import type { TestContext } from "node:test";
+import { decodeServerMessage, type SegmentsMessage } from "@rivulet/sdk/protocol";
+import { type SegmentQuery, TICKET_HEADER } from "#sdk/content/segment-query.ts";
+import { waitFor } from "../wait-for.ts";
+import { identity } from "./identities.ts";
+import { serve } from "./manifest-stage.ts";
+import { TestClient } from "./test-client.ts";
+import { hashOf, storeFolder } from "./title-stage.ts";
+
+/** One piece of noise, which is the same for each name. */
+export function segmentBytes(name: string, outputLength = 5000): Buffer {
+  return createHash("shake256", { outputLength }).update(name).digest();
+}
+
+/** Responds in the CDN's place, and then returns true. */
+type Gate = (url: URL, response: ServerResponse, request: IncomingMessage) => unknown;
+
+/** A packager's folder, and a CDN that serves it as `/live/`. */
+export async function packager(t: TestContext, gate: Gate = () => false) {
+  const folder = storeFolder(t);
+  const requests: string[] = [];
+  const cdn = await serve(t, async (request, response) => {
+    const url = new URL(request.url ?? "", cdn);
+    requests.push(`${request.method} ${basename(url.pathname)}${url.search}`);
+    if (await gate(url, response, request)) return;
+    const path = join(folder, basename(url.pathname));
+    if (!existsSync(path)) return void response.writeHead(404).end();
+    const bytes = readFileSync(path);
+    const headers = { etag: `"${hashOf(bytes)}"`, "last-modified": statSync(path).mtime.toUTCString() };
+    if (request.headers["if-none-match"] === headers.etag) response.writeHead(304, headers).end();
+    else response.writeHead(200, { ...headers, "content-length": bytes.length }).end(bytes);
+  });
+  const base = `${cdn}/live/`;
+  return {
+    cdn,
+    base,
+    folder,
+    requests,
+    /** The server's options for either way to read the segments. */
+    sources: {
+      mapped: { originMap: [`${base}=${folder}`], trustProxy: ["loopback"] },
+      downloaded: { origins: [cdn], manifestAllowPrivate: true, trustProxy: ["loopback"] },
+    },
+    /** By default it was written a second ago, so the service takes it for complete. */
+    write(name: string, { bytes = segmentBytes(name), ageMs = 1000 } = {}): void {
+      writeFileSync(join(folder, name), bytes);
+      const at = new Date(Date.now() - ageMs);
+      utimesSync(join(folder, name), at, at);
+    },
+  };
+}
+
+interface Joining {
+  readonly base: string;
+  readonly n: number;
+  readonly address?: string;
+  /** The query of its URLs. */
+  readonly signature?: string;
+  readonly track?: string;
+  /** Default: that of its WebSocket. */
+  readonly httpUrl?: string;
+}
+
+/** The first hash of each segment in a list, by file name. */
+export function hashesIn(text: string): Record<string, string> {
+  const segments: { url: string; pieces: string }[] = JSON.parse(text).segments ?? [];
+  return Object.fromEntries(
+    segments.map(({ url, pieces }) => [
+      basename(new URL(url).pathname),
+      Buffer.from(pieces, "base64url").toString("hex"),
+    ]),
+  );
+}
+
+/** What `hashesIn` returns for the finished segments. */
+export function rightHashes(...names: readonly string[]): Record<string, string> {
+  return Object.fromEntries(names.map((name) => [name, hashOf(segmentBytes(name))]));
+}
+
+/** A page's WebSocket and its requests for segment lists, from an address of its own. */
+export async function liveViewer(t: TestContext, url: string, joining: Joining) {
+  const { base, n, address = `11.0.0.${n}`, signature = "", track = "*.ts" } = joining;
+  const headers = { "x-forwarded-for": address };
+  const client = await TestClient.connect(url, { headers });
+  t.after(() => client.socket.terminate());
+  client.send({ type: "hello", version: 1, ...identity(n) });
+  const { manifests } = await client.next("welcome");
+  const query = `playlist=${base}index.m3u8${manifests?.mapped ? "&mapped=1" : ""}`;
+  const messages: SegmentsMessage[] = [];
+  /** Resolves when the server has handled all that was sent, and all that it has sent before has arrived. */
+  const settle = async () => {
+    client.send({ type: "ping" });
+    for (;;) {
+      const message = decodeServerMessage(await client.nextText("pong"));
+      if (message.type === "pong") return;
+      assert.equal(message.type, "segments");
+      messages.push(message);
+    }
+  };
+  const post = (names: readonly string[], more: Partial<SegmentQuery> = {}) =>
+    fetch(`${joining.httpUrl ?? url.replace(/^ws/, "http")}/segments?${query}`, {
+      method: "POST",
+      headers,
+      body: JSON.stringify({
+        viewer: `${n}`,
+        live: true,
+        connected: true,
+        waiting: true,
+        follow: { track: base + track, group: "video" },
+        wanted: names.map((name) => ({ url: base + name + signature })),
+        loaded: [{ folder: base, files: [], originBytes: 0, peerBytes: 20_000 }],
+        ...more,
+      }),
+    });
+  return {
+    client,
+    post,
+    /** Requests one segment's hashes, and follows the track if it gets a ticket. */
+    async ask(name: string, more: Partial<SegmentQuery> = {}): Promise<Record<string, string>> {
+      const response = await post([name], more);
+      const ticket = response.headers.get(TICKET_HEADER);
+      if (ticket) client.send({ type: "follow", ticket });
+      await settle();
+      return hashesIn(await response.text());
+    },
+    /** What the server has pushed since the last call. */
+    async messages(): Promise<SegmentsMessage[]> {
+      await settle();
+      return messages.splice(0);
+    },
+    async pushed(): Promise<Record<string, string>> {
+      return Object.assign({}, ...(await this.messages()).map(({ list }) => (list ? hashesIn(list) : {})));
+    },
+  };
+}
+
+/** Waits until a server knows of so many processes. */
+export async function waitForCluster({ url }: { readonly url: string }, processes: number): Promise<void> {
+  const metrics = async () => (await fetch(`${url.replace(/^ws/, "http")}/metrics`)).text();
+  await waitFor(async () => (await metrics()).includes(`rivulet_cluster_processes ${processes}\n`));
+}
