@@ -54,7 +54,11 @@ for (const isReleased of [false, true])
     const publish = (n: number) => write(`${n}.ts`, { bytes: segmentBytes(`${n}`, SEGMENT_BYTES) });
     publish(0);
     const pages = [await open("/released"), await open("")] as const;
-    for (const viewer of pages) await play(viewer, 0, 0);
+    for (const viewer of pages) {
+      await play(viewer, 0, 0);
+      await viewer.page.evaluate("Rivulet.current.ready");
+      await waitForStats(viewer, ({ tracker }) => tracker === "up");
+    }
     for (const viewer of pages) await waitForStats(viewer, ({ peers }) => peers.length > 0);
 
     // A page that asks before its peer has announced the segment loads it from the origin.

@@ -20,7 +20,7 @@ const KEPT_SEGMENTS = 30;
 /** With signed URLs, the CDN asks the site's backend. */
 const CDN_MS = { plain: 20, signed: 120 };
 export const HEAP_MB = 256;
-const GIVE_UP_MS = 120_000;
+const GIVE_UP_MS = 180_000;
 const BODY_BYTES = 250_000;
 
 export interface EventSetup {

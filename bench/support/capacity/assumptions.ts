@@ -21,6 +21,8 @@ export const ASSUMPTIONS = {
   /** In a flash crowd everybody joins within this time, and dials once for each connection. */
   flashSeconds: 60,
   viewersPerProcess: 20_000,
+  /** The live audience that is really run. The open file limit must exceed it by 2,000. */
+  measuredViewers: 18_000,
   /** The share of a core that a process may use. */
   targetLoad: 0.7,
 };

@@ -25,11 +25,12 @@ export function estimate(viewers: number, costs: UnitCosts, assumed: Assumptions
       REPORT_US / (DEFAULTS.reportMs / 1000) +
       (2 * costs.pingUs) / (DEFAULTS.heartbeatMs / 1000),
   );
+  const lists = tracks / assumed.segmentSeconds;
+  const manifestCores = cores(lists * costs.segmentListUs);
   const processes = Math.ceil(
-    Math.max(viewers / assumed.viewersPerProcess, signalingCores / assumed.targetLoad),
+    Math.max(viewers / assumed.viewersPerProcess, (signalingCores + manifestCores) / assumed.targetLoad),
   );
   const stun = dials * costs.stunRequestsPerDial + (connections * costs.stunKeepalivesPerMinute) / 60;
-  const lists = tracks / assumed.segmentSeconds;
   const entries = assumed.chainFetcherShare / assumed.segmentSeconds;
   const plainGbit = (viewers * assumed.bitrateMbit) / 1000;
   return {
@@ -41,8 +42,8 @@ export function estimate(viewers: number, costs: UnitCosts, assumed: Assumptions
     signalingGb: (viewers * costs.bytesPerViewer) / 1e9,
     stunRequests: viewers * stun,
     stunCores: cores(stun * costs.stunUs),
-    manifestRequests: viewers * lists,
-    manifestCores: cores(lists * costs.segmentListUs),
+    manifestLists: viewers * lists,
+    manifestCores,
     staticRequests: viewers * (entries + 1 / viewingSeconds),
     originGbit: plainGbit * (1 - assumed.offload),
     plainGbit,

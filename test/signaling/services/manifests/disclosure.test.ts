@@ -27,7 +27,7 @@ const PRIVATE = {
   ".env": text("PASSWORD=1\n"),
   ".hidden/3.ts": noise("3", 70_000),
   "index.m3u8": Buffer.from(vod(3000)),
-  "upload.ts": text("export const password = 1;\n"),
+  "upload.ts": text("export const password = 1;\n").subarray(0, 16_000),
   "dump.sql": text("INSERT INTO users;\n"),
 };
 const FILES: Record<string, Buffer> = { ...MEDIA, ...PRIVATE, "link.ts": PRIVATE["content.key"] };

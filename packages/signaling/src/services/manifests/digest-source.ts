@@ -1,7 +1,7 @@
 import type { Mapped } from "./allowed-origins.ts";
 import type { Caller } from "./caller.ts";
 import type { CommonParts } from "./common-parts.ts";
-import { notMedia, privateName, tooShort } from "./disclosure.ts";
+import { MAX_SHORT_TEXT_BYTES, notMedia, privateName, tooShort } from "./disclosure.ts";
 import { type Failure, failed, isMissing, isOutage } from "./failure.ts";
 import { folderOf } from "./naming.ts";
 import type { OriginRequest, OriginResponse } from "./origin-client.ts";
@@ -171,10 +171,11 @@ export class DigestSource {
   }
 
   #objection(lookup: Lookup, { start, sizeBytes }: PieceDigest): Failure | undefined {
-    const { name, kind, mapped } = lookup;
+    const { name, kind, mapped, range } = lookup;
+    const mayBeText = !range && sizeBytes > MAX_SHORT_TEXT_BYTES;
     const isPrivileged = this.#isPrivileged(lookup);
     if (kind !== "file")
-      return objectionToBytes(start, name) ?? (isPrivileged ? notMedia(start, name) : undefined);
+      return objectionToBytes(start, name) ?? (isPrivileged ? notMedia(start, name, mayBeText) : undefined);
     // Without tokens the origin has shown that it serves the file to this viewer.
     const isUnseen = this.#parts.options.manifestRequireToken && mapped !== undefined;
     return isUnseen && notMedia(start, name) ? tooShort(sizeBytes, name) : undefined;

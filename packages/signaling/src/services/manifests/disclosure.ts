@@ -25,6 +25,8 @@ export const SNIFFED_BYTES = 256;
 /** Peers never exchange less, so nothing is lost by withholding it. */
 const MIN_UNGUESSABLE_BYTES = 1024;
 const MIN_PIECE_BYTES = 32;
+/** Of a script or a configuration with a media extension, such as `.ts`, most may be known. */
+export const MAX_SHORT_TEXT_BYTES = 16 * 1024;
 
 /** Set for a dotfile or a key, and for a playlist that is named as a segment. `path`: percent-encoded. */
 export function privateName(path: string, isSegment: boolean): Failure | undefined {
@@ -36,12 +38,15 @@ export function privateName(path: string, isSegment: boolean): Failure | undefin
   );
 }
 
-/** Set unless a file or a range that begins with these bytes is media. Encrypted segments show that only by their names. */
-export function notMedia(start: Buffer, name: string): Failure | undefined {
+/**
+ * Set unless a file or a range that begins with these bytes is media. Encrypted segments show that only by their names.
+ * `mayBeText`: the name is enough, because the hash is of a whole file that is too long to guess.
+ */
+export function notMedia(start: Buffer, name: string, mayBeText = false): Failure | undefined {
   const path = name.replace(/\?.*/s, "");
   if (start.length === 0 || SUBTITLES.test(path) || isContainer(start)) return undefined;
   const isText = start.every((byte) => byte >= 0x20 || (byte >= 0x09 && byte <= 0x0d));
-  if (MEDIA.test(path) && !isText) return undefined;
+  if (MEDIA.test(path) && (mayBeText || !isText)) return undefined;
   return failed(
     "resource-withheld",
     `${withoutQuery(name)} is not recognized as media, so it is not hashed. If it is a segment, give it an extension such as .ts or .m4s.`,
