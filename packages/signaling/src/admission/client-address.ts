@@ -32,7 +32,13 @@ export function plainAddress(text: string): string | undefined {
 
 /** The 4 or 16 bytes of an address. */
 export function addressBytes(address: string): number[] {
-  return address.includes(":") ? parseIPv6(address).toByteArray() : address.split(".").map(Number);
+  if (address.includes(":")) return parseIPv6(address).toByteArray();
+  // Without `split`, which takes a tenth of a STUN response's time.
+  const bytes = [0, 0, 0, 0];
+  for (let at = 0, byte = 0; at < address.length; at++)
+    if (address[at] === ".") byte++;
+    else bytes[byte] = 10 * (bytes[byte] ?? 0) + Number(address[at]);
+  return bytes;
 }
 
 /** Drops the zone. ipaddr.js would read `::192.0.2.7` as if it were mapped IPv4. */

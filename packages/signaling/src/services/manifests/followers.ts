@@ -1,4 +1,9 @@
-import { type ClientMessage, encodeServerMessage, MAX_SIGNAL_MESSAGE_BYTES } from "@rivulet/sdk/protocol";
+import {
+  type ClientMessage,
+  encodeServerMessage,
+  MAX_SIGNAL_MESSAGE_BYTES,
+  second,
+} from "@rivulet/sdk/protocol";
 import { TokenBucket } from "../../admission/rate-limits.ts";
 import type { Core } from "../../core.ts";
 import { ensure } from "../../maps.ts";
@@ -53,6 +58,8 @@ export class Followers implements Service {
   readonly #parts: FollowersParts;
   readonly #followers = new Map<ConnectionId, Follower>();
   readonly #tracks = new Map<string, Track>();
+  /** By the time at which one of their tickets ends, in whole seconds. */
+  readonly #ending = new Map<number, Set<Follower>>();
   #sent = 0;
 
   constructor(parts: FollowersParts) {
@@ -79,6 +86,7 @@ export class Followers implements Service {
     const farewell =
       slots.get(replaced)?.track === track && replaced === slot ? [] : this.#end(follower, replaced);
     slots.set(slot, ticket);
+    ensure(this.#ending, Math.ceil(ticket.expiresAt / second), () => new Set()).add(follower);
     const { byAddress } = ensure(this.#tracks, track, () => ({
       pattern: undefined,
       byAddress: new Map(),
@@ -114,9 +122,13 @@ export class Followers implements Service {
   sweep(): Outgoing[] {
     const now = this.#parts.runtime.epochNow();
     const outgoing: Outgoing[] = [];
-    for (const follower of this.#followers.values())
-      for (const [slot, { expiresAt }] of follower.slots)
-        if (expiresAt <= now) outgoing.push(...this.#end(follower, slot));
+    for (const [at, followers] of this.#ending) {
+      if (at * second > now) continue;
+      this.#ending.delete(at);
+      for (const follower of followers)
+        for (const [slot, { expiresAt }] of follower.slots)
+          if (expiresAt <= now) outgoing.push(...this.#end(follower, slot));
+    }
     return outgoing;
   }
 

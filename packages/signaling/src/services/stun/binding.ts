@@ -44,7 +44,7 @@ export function decodeBindingRequest(bytes: Buffer): BindingRequest | undefined 
   if (bytes.readUInt16BE(0) !== TYPES.request || bytes.readUInt16BE(2) !== length - HEADER_BYTES)
     return undefined;
   if (bytes.readUInt32BE(COOKIE_AT) !== MAGIC_COOKIE) return undefined;
-  const unknown = new Set<number>();
+  let unknown: Set<number> | undefined;
   let hasFingerprint = false;
   // Attributes behind a message integrity are ignored (§9).
   let isSigned = false;
@@ -57,11 +57,16 @@ export function decodeBindingRequest(bytes: Buffer): BindingRequest | undefined 
       if (valueBytes !== 4 || end !== length) return undefined;
       if (bytes.readUInt32BE(at + 4) !== fingerprintOf(bytes.subarray(0, at))) return undefined;
       hasFingerprint = true;
-    } else if (type < FIRST_OPTIONAL && !KNOWN.has(type) && !isSigned) unknown.add(type);
+    } else if (type < FIRST_OPTIONAL && !KNOWN.has(type) && !isSigned)
+      unknown = (unknown ?? new Set()).add(type);
     isSigned ||= type === ATTRIBUTES.messageIntegrity || type === ATTRIBUTES.messageIntegritySha256;
     at = end;
   }
-  return { id: bytes.subarray(COOKIE_AT, HEADER_BYTES), unknown: [...unknown], hasFingerprint };
+  return {
+    id: bytes.subarray(COOKIE_AT, HEADER_BYTES),
+    unknown: unknown ? [...unknown] : [],
+    hasFingerprint,
+  };
 }
 
 /** `transactionId` has 12 bytes. */
