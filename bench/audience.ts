@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { positiveInteger, readArguments } from "./support/arguments.ts";
 import { HEAP_MB, startEvent } from "./support/audience/event.ts";
-import { printTable, rounded } from "./support/results.ts";
+import { rounded } from "./support/results.ts";
 
 const ARRIVALS_PER_SECOND = 500;
 const SETTLE_MS = 6000;
@@ -29,44 +29,42 @@ const setup = readArguments(() => {
   };
 }, USAGE);
 
+const figures: Record<string, number> = {};
+function note(some: Record<string, number>): void {
+  for (const [name, value] of Object.entries(some)) {
+    figures[name] = rounded(value);
+    console.log(name.padEnd(28), figures[name]);
+  }
+}
+
 const event = await startEvent(setup);
 try {
   const arrivalSeconds = setup.viewers / ARRIVALS_PER_SECOND;
   event.crowd.arrive(setup.viewers, arrivalSeconds * 1000);
-  const allInSeconds = await event.allIn();
+  note({ arrivalSeconds, allInSeconds: await event.allIn() });
   await pause(SETTLE_MS);
   const steady = await event.measure(setup.seconds);
-
-  const crashedAtMs = performance.now();
-  await event.crash();
-  await event.allIn();
-  const allBackSeconds = (performance.now() - crashedAtMs) / 1000;
-  await pause(SETTLE_MS);
-
-  event.crowd.arrive(NEWCOMERS, 1000);
-  const endBodies = event.withholdBodies(UNFINISHED_BODIES);
-  const full = await event.measure(10);
-  endBodies();
-
-  const figures = {
-    arrivalSeconds,
-    allInSeconds,
+  note({
     cpuUsPerViewerMinute: steady.cpuUs,
     busiestCore: steady.busiestCore,
     requestsPerViewerMinute: steady.requests,
     cdnRequestsPerViewerMinute: steady.cdnRequests,
     hashesInTime: steady.inTime,
     stunAnswered: steady.stunAnswered,
-    allBackSeconds,
-    refusedWhenFull: full.refused,
-    hashesInTimeWhenFull: full.inTime,
-    peakRssMb: event.peakRssMb(),
-  };
-  const results = Object.entries(figures).map(([name, value]) => [name, rounded(value)] as const);
-  printTable(["Figure", "Measured"], results);
-  console.log(
-    JSON.stringify({ bench: "audience", ...setup, heapMb: HEAP_MB, ...Object.fromEntries(results) }),
-  );
+  });
+
+  const crashedAtMs = performance.now();
+  await event.crash();
+  await event.allIn();
+  note({ allBackSeconds: (performance.now() - crashedAtMs) / 1000 });
+  await pause(SETTLE_MS);
+
+  event.crowd.arrive(NEWCOMERS, 1000);
+  const endBodies = event.withholdBodies(UNFINISHED_BODIES);
+  const full = await event.measure(10);
+  endBodies();
+  note({ refusedWhenFull: full.refused, hashesInTimeWhenFull: full.inTime, peakRssMb: event.peakRssMb() });
+  console.log(JSON.stringify({ bench: "audience", ...setup, heapMb: HEAP_MB, ...figures }));
 } finally {
   await event.stop();
 }

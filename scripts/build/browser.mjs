@@ -48,6 +48,11 @@ export const simplePeerForData = {
           throw new Error(`simple-peer has no method ${name}: update NOT_FOR_DATA.`);
         contents = contents.replace(method, (found) => `  ${name} () {${found.replace(/[^\n]/g, "")}}`);
       }
+      // Its default is two public STUN servers, which Rivulet never uses.
+      contents = contents.replace(
+        /^Peer\.config = \{.*?^\}/ms,
+        (found) => `Peer.config = {${found.replace(/[^\n]/g, "")}}`,
+      );
       // Its `debug` is a stand-in that prints nothing.
       return { contents: contents.replace(/^ +this\._debug\(.*\)$/gm, "").replace(UNUSED_FIELDS, "") };
     }),

@@ -46,6 +46,7 @@ export class Viewer {
   /** The newest segment that it has the hashes of. */
   #listed = -1;
   #oneIn = 0;
+  #ticket: string | undefined;
   #awaited: { readonly segment: number; readonly untilMs: number } | undefined;
   #unreportedBytes = 0;
   #isRequesting = false;
@@ -126,6 +127,7 @@ export class Viewer {
   #welcomed(socket: FrameSocket, { heartbeatMs, reportMs }: { heartbeatMs: number; reportMs: number }): void {
     let sequence = 0;
     this.#retryMs = 500;
+    this.#follow();
     this.#announce();
     this.#every(socket, heartbeatMs, () => this.#send({ type: "ping" }));
     this.#every(socket, reportMs, () =>
@@ -158,6 +160,10 @@ export class Viewer {
       action();
       this.#every(socket, ms, action, ms);
     });
+  }
+
+  #follow(): void {
+    if (this.#ticket) this.#send({ type: "follow", ticket: this.#ticket });
   }
 
   #announce(): void {
@@ -204,8 +210,8 @@ export class Viewer {
       response.setEncoding("latin1").on("error", Boolean);
       response.on("data", (part) => (text += part));
       response.on("end", () => {
-        const ticket = response.headers[TICKET_HEADER]?.toString();
-        if (ticket) this.#send({ type: "follow", ticket });
+        this.#ticket = response.headers[TICKET_HEADER]?.toString();
+        this.#follow();
         this.#list(text);
       });
     })

@@ -51,9 +51,7 @@ export async function startSession(
       secret,
       events,
       onManifestService: (info, follow) => offer.welcomed(info, follow),
-      onSegments: (message) => {
-        for (const listener of offer.listeners) listener(message);
-      },
+      onSegments: (message) => offer.tell(message),
       onNatProbeUrls: (urls) => {
         for (const hook of hooks) hook.onNatProbeUrls?.(urls);
       },

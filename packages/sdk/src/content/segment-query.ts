@@ -31,7 +31,7 @@ export interface SegmentQuery {
 export interface FollowedTrack {
   /** The canonical URL of its segments, with `*` for the number that advances. */
   readonly track: string;
-  /** It replaces the playlist's earlier track of this group. */
+  /** See `Playback.group`. The track replaces the playlist's earlier one whose group has the same first word. */
   readonly group: string;
 }
 

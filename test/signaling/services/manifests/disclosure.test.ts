@@ -65,7 +65,7 @@ async function site(t: TestContext, source: "folder" | "url" | "login", hasToken
     }
     symlinkSync("content.key", join(folder, title, "link.ts"));
   }
-  const fileAt = (url = "") => FILES[decodeURIComponent(url).replace(/^\/\w\/|\?.*/g, "")];
+  const fileAt = (url = "") => FILES[decodeURIComponent(url).replace(/^\/\w\/|[?;].*/g, "")];
   const packager = await serve(t, ({ url, headers }, response) => send(response, fileAt(url), headers.range));
   const cdn = await serve(t, ({ url = "", headers }, response) => {
     const refuse = REFUSALS[new URL(url, cdn).searchParams.get("token") ?? ""];
@@ -92,9 +92,23 @@ async function site(t: TestContext, source: "folder" | "url" | "login", hasToken
   }));
   return {
     /** The size of what is listed, if anything is. */
-    async listed(path: string, range?: object, live = false): Promise<number | undefined> {
+    async listed(
+      path: string,
+      range?: object,
+      live = false,
+      own?: { path: string; range: object; root: string },
+    ): Promise<number | undefined> {
       const wanted = [{ url: cdn + path, range }];
-      const body = JSON.stringify({ viewer: "a", connected: true, waiting: true, live, wanted, loaded });
+      const check = own && { ...own, url: cdn + own.path };
+      const body = JSON.stringify({
+        viewer: "a",
+        connected: true,
+        waiting: true,
+        live,
+        check,
+        wanted,
+        loaded,
+      });
       const response = await fetch(httpUrl(server, `/segments?playlist=${cdn}/a/none.m3u8`), {
         method: "POST",
         headers,
@@ -166,4 +180,20 @@ test("a manifest of mapped files has no key, no dotfile, and with tokens no shor
   for (const name of ["content.key", ".env", "link.ts", "secret"])
     assert.equal(await manifestStatus(`/a/${name}`), 403, name);
   assert.equal(await manifestStatus("/a/keys.bin"), 200);
+});
+
+test("the check of a page's own segment confirms no guess at a short range", async (t) => {
+  const { listed } = await site(t, "folder", true);
+  const range = { offset: 5, sizeBytes: 1 };
+  const right = createHash("sha256").update(MEDIA["0.ts"].subarray(5, 6)).digest("base64url");
+  for (const guess of ["wrong", right])
+    assert.equal(
+      await listed("/a/1.m4s", undefined, false, { path: "/a/0.ts", range, root: guess }),
+      undefined,
+    );
+});
+
+test("behind the service's own login, a short file and a key with a path parameter are withheld", async (t) => {
+  const { listed, manifestStatus } = await site(t, "login", true);
+  assert.deepEqual([await manifestStatus("/a/secret"), await listed("/a/content.key;.ts")], [403, undefined]);
 });

@@ -75,7 +75,7 @@ for (const source of SOURCES) {
     const { audience, write } = await event(t, source);
     const [early, ann, bob] = await audience(3);
     write("1.ts", { bytes: segmentBytes("1.ts").subarray(0, 2000) });
-    for (const live of [true, false, true]) await early.ask("1.ts", { live });
+    for (const live of [false, true, false]) await early.ask("1.ts", { live });
     write("1.ts", { ageMs: 200 });
     // A look at a file that has been at rest is shared for a moment.
     await new Promise((resolve) => setTimeout(resolve, 25));
@@ -133,7 +133,7 @@ for (const source of SOURCES) {
       return site.requests.length;
     };
     assert.equal(await requestsFor("cam1-100.ts"), 30);
-    assert.ok((await requestsFor("cam1-101.ts")) <= 2);
+    assert.ok((await requestsFor("cam1-101.ts")) <= 3);
     assert.equal(await requestsFor("cam2-101.ts"), 30, "another channel");
     clock.pass(120_000);
     assert.equal(await requestsFor("cam1-102.ts"), 30, "the admission has ended");
@@ -164,7 +164,10 @@ test("viewers whose URLs get different bytes are sent no hashes of another's", a
         Object.values(await one.ask(name)),
         Object.values(rightHashes(`/live/${name}?token=${at + 1}`)),
       );
-  assert.deepEqual(await viewers[2]?.messages(), []);
+  assert.deepEqual(
+    Object.values((await viewers[2]?.pushed()) ?? {}),
+    Object.values(rightHashes("/live/1.ts?token=3", "/live/2.ts?token=3")),
+  );
 });
 
 test("a ticket ends within five minutes, or with its signature, and the page is told", async (t) => {
@@ -195,6 +198,72 @@ test("a forged ticket follows nothing, and another rendition replaces the one be
   write("1.ts");
   for (const one of [ann, bob]) await one.ask("1.ts");
   assert.deepEqual([await forger.pushed(), await cem.pushed()], [{}, {}]);
+});
+
+test("a page that stops following is sent no more, and a ticket holds on its next connection", async (t) => {
+  const { audience, viewer, write } = await event(t);
+  const [ann, bob, cem] = await audience(3);
+  const ticket = (await cem.post(["0.ts"])).headers.get("rivulet-ticket") ?? assert.fail();
+  const returning = await viewer(4);
+  cem.client.send({ type: "follow", ticket, stop: true });
+  returning.client.send({ type: "follow", ticket });
+  for (const one of [cem, returning]) await one.messages();
+  write("1.ts");
+  for (const one of [ann, bob]) await one.ask("1.ts");
+  assert.deepEqual([await cem.pushed(), await returning.pushed()], [{}, rightHashes("1.ts")]);
+});
+
+test("a slate that the CDN sends to an admitted viewer reaches nobody else", async (t) => {
+  let isRevoked = false;
+  const site = await packager(
+    t,
+    ({ search }, response) => isRevoked && search === "?token=1" && response.end(segmentBytes("slate", 6000)),
+  );
+  const server = await runningServer(t, site.sources.downloaded);
+  const join = (n: number) => liveViewer(t, server.url, { base: site.base, n, signature: `?token=${n}` });
+  const [revoked, ...others] = [await join(1), await join(2), await join(3), await join(4)] as const;
+  for (const name of ["0.ts", "1.ts"]) site.write(name);
+  for (const one of [revoked, ...others]) await one.ask("0.ts");
+  isRevoked = true;
+  await revoked.ask("1.ts");
+  for (const one of others.slice(0, 2)) assert.deepEqual(await one.ask("1.ts"), rightHashes("1.ts"));
+  assert.equal((await others[2].pushed())["1.ts"], rightHashes("1.ts")["1.ts"]);
+});
+
+test("a segment that grows within the second of its only validator is hashed again", async (t) => {
+  const date = new Date().toUTCString();
+  let bytes = segmentBytes("0.ts").subarray(0, 2000);
+  const site = await packager(t, (_url, response, { headers }) => {
+    const head = { date, "last-modified": date };
+    if (headers["if-modified-since"]) return response.writeHead(304, head).end();
+    return response.writeHead(200, { ...head, "content-length": bytes.length }).end(bytes);
+  });
+  const server = await runningServer(t, site.sources.downloaded);
+  await (await liveViewer(t, server.url, { base: site.base, n: 1 })).ask("0.ts");
+  bytes = segmentBytes("0.ts");
+  assert.deepEqual(
+    await (await liveViewer(t, server.url, { base: site.base, n: 2 })).ask("0.ts"),
+    rightHashes("0.ts"),
+  );
+});
+
+test("once two watermarks have each gone to two addresses, every viewer's URL is checked again", async (t) => {
+  const markOf = (name: string, n: number) => (name === "0.ts" ? name : `${name} ${n % 2}`);
+  const site = await packager(t, ({ pathname, searchParams }, response, { headers }) => {
+    const mark = markOf(pathname.slice(-4), Number(searchParams.get("token")));
+    response.writeHead(headers["if-none-match"] === `"${mark}"` ? 304 : 200, { etag: `"${mark}"` });
+    return response.end(segmentBytes(mark));
+  });
+  const server = await runningServer(t, site.sources.downloaded);
+  const join = (n: number) => liveViewer(t, server.url, { base: site.base, n, signature: `?token=${n}` });
+  const early = await Promise.all([1, 2, 3, 4].map(join));
+  for (const one of early) await one.ask("0.ts");
+  for (const n of [5, 6, 7, 8]) await (await join(n)).ask("1.ts");
+  for (const [at, one] of early.entries())
+    assert.deepEqual(
+      Object.values(await one.ask("2.ts")),
+      Object.values(rightHashes(markOf("2.ts", at + 1))),
+    );
 });
 
 test("in a large audience only some pages are to request a segment, and each is sent it once", async (t) => {

@@ -18,7 +18,7 @@ async function play(
 ) {
   const site = await packager(t, ({ pathname, searchParams }, response) => {
     // These take their slots and never give them back.
-    if (pathname.includes("stuck")) return true;
+    if (pathname.includes("stuck") || searchParams.get("token")?.startsWith("stuck")) return true;
     return searchParams.get("token") === "forged" && response.writeHead(403).end();
   });
   const { originMap } = site.sources.mapped;
@@ -55,6 +55,10 @@ async function play(
     () => {
       for (let k = 0; k < 200; k++)
         void send([`stuck.ts?k=${random.next()}`], { loaded: report([], 20_000) });
+    },
+    (n) => {
+      for (let k = 0; k < 50; k++)
+        void send([`${n}.ts?token=stuck${k}`], { live: false, loaded: report([], 20_000) });
     },
     async () => {
       // Downloads that save nothing, under viewer ids of its own.

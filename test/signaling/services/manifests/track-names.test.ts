@@ -6,11 +6,18 @@ const BASE = "https://cdn1.example/live/";
 const patternOf = (name: string, proposed?: string) =>
   trackPlaceOf(BASE + name, proposed && BASE + proposed)?.pattern.replace(BASE, "");
 
-test("without a page's pattern, the file's last number advances unless another is larger", () => {
-  const names = ["index12.ts", "chunk-stream0-00100.m4s", "7/9.ts?v=3", "100_chan7.ts", "init.mp4"];
+test("without a page's pattern, the file's last number advances unless another could", () => {
+  const names = [
+    "index12.ts",
+    "chunk-stream0-00100.m4s",
+    "7/9.ts?v=3",
+    "100_chan7.ts",
+    "seg_100_720.ts",
+    "init.mp4",
+  ];
   assert.deepEqual(
     names.map((name) => patternOf(name)),
-    ["index*.ts", "chunk-stream0-*.m4s", "7/*.ts?v=3", undefined, undefined],
+    ["index*.ts", "chunk-stream0-*.m4s", "7/*.ts?v=3", undefined, undefined, undefined],
   );
 });
 

@@ -11,10 +11,10 @@ export function serviceUrl(signal: string, path: string, query: Record<string, s
 
 /** What the signaling server has said about its manifest service. */
 export class ServiceOffer {
-  /** Of the segment lists that the server pushes. */
-  readonly listeners = new Set<(message: SegmentsMessage) => void>();
-  /** Sends a segment list's ticket by the latest connection. */
-  follow: ((ticket: string) => void) | undefined;
+  /** Called with each pushed segment list, and without one for each new connection. */
+  readonly listeners = new Set<(message?: SegmentsMessage) => void>();
+  /** Sends a `FollowMessage` by the latest connection. */
+  follow: ((ticket: string, stop?: boolean) => void) | undefined;
   readonly #heard = deferred();
   #info: ManifestServiceInfo | undefined;
   #isPending = true;
@@ -37,10 +37,15 @@ export class ServiceOffer {
     return info.exclude.some((prefix) => below.startsWith(canonicalUrl(info)(prefix).replace(/\/?$/, "/")));
   }
 
-  welcomed(info: ManifestServiceInfo | undefined, follow?: (ticket: string) => void): void {
+  welcomed(info: ManifestServiceInfo | undefined, follow?: ServiceOffer["follow"]): void {
     this.#info = info;
     this.follow = follow;
     this.expectNone();
+    this.tell();
+  }
+
+  tell(message?: SegmentsMessage): void {
+    for (const listener of this.listeners) listener(message);
   }
 
   expectNone(): void {

@@ -37,7 +37,7 @@ export interface TrackerClientOptions extends TrackerTarget {
   /** Called with each welcome, before `onUp`. Undefined: the server has no manifest service. */
   readonly onManifestService?: (
     manifests: ManifestServiceInfo | undefined,
-    follow: (ticket: string) => void,
+    follow: (ticket: string, stop?: boolean) => void,
   ) => void;
   readonly onSegments?: (message: SegmentsMessage) => void;
   /** Called with each welcome of a server that takes reports, before `onUp`. */
@@ -171,8 +171,8 @@ export class TrackerClient implements Tracker {
       events: {
         onReached: () => events.onReached(),
         onWelcome: ({ manifests, guard, policy = OPEN_POLICY, reportMs }) => {
-          this.#options.onManifestService?.(manifests, (ticket) => {
-            if (connection.isUp) connection.send({ type: "follow", ticket });
+          this.#options.onManifestService?.(manifests, (ticket, stop) => {
+            if (connection.isUp) connection.send({ type: "follow", ticket, stop });
           });
           events.onGuard?.(guard);
           events.onPolicy?.(policy);

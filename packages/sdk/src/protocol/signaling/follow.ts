@@ -6,7 +6,7 @@ const MAX_TICKET_LENGTH = 256;
 /*
  * peer -> server, only with the ticket that came with a segment list
  *
- *   { "type": "follow", "ticket": "…" }
+ *   { "type": "follow", "ticket": "…", "stop"?: true }
  *
  * server -> peer, for each new segment of the ticket's track; without a list when it sends no more
  *
@@ -15,6 +15,8 @@ const MAX_TICKET_LENGTH = 256;
 export interface FollowMessage {
   readonly type: "follow";
   readonly ticket: string;
+  /** The page no longer plays the track. */
+  readonly stop?: boolean | undefined;
 }
 
 export interface SegmentsMessage {
@@ -29,7 +31,11 @@ export interface SegmentsMessage {
 }
 
 export function decodeFollowMessage(fields: Fields): FollowMessage {
-  return { type: "follow", ticket: fields.text("ticket", MAX_TICKET_LENGTH) };
+  return {
+    type: "follow",
+    ticket: fields.text("ticket", MAX_TICKET_LENGTH),
+    ...fields.maybe("stop", () => fields.flag("stop")),
+  };
 }
 
 export function decodeSegmentsMessage(fields: Fields): SegmentsMessage {

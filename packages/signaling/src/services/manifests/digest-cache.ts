@@ -10,15 +10,13 @@ import { OriginHabits } from "./origin-habits.ts";
 import { OriginVersions } from "./origin-versions.ts";
 import { type Digested, isSameDigest, memoryOf } from "./piece-digest.ts";
 import { withoutQuery } from "./problems.ts";
-import { SharedWork, Waiters } from "./shared-work.ts";
+import { MAX_JOINS, SharedWork, Waiters } from "./shared-work.ts";
 import { idOf, type Version, type VersionParts } from "./versions.ts";
 
 /** The next broadcast may begin at any time, so a stream is served unchecked for no longer than this. */
 export const RECHECK_MS = second / 2;
 /** Each attempt makes such an origin begin to send the whole file. */
 const RANGE_RETRY_MS = 5 * minute;
-/** How often a lookup waits for another's fetch before it makes its own. */
-const MAX_JOINS = 3;
 
 /** What the cache knows of one viewer's URL. */
 export interface Found {
@@ -101,7 +99,7 @@ export class DigestCache {
   /** Whether it was hashed for anybody, or is being hashed. */
   has(wanted: Wanted): boolean {
     const id = idOf(wanted);
-    return this.#parts.versions.has(id) || this.#parts.downloads.has(id);
+    return this.#parts.versions.has(id) || this.#origin.isDownloading(id);
   }
 
   /** Whether `digestOf` would cause a fetch of its own now. */

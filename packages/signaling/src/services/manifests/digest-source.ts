@@ -11,7 +11,7 @@ import { accept, type Credential, type Folder } from "./origin-habits.ts";
 import { type Hashed, PieceDigest } from "./piece-digest.ts";
 import type { Section } from "./presentation.ts";
 import { withoutQuery } from "./problems.ts";
-import { contradicts, hasValidator, type ResponseHead, tagOf } from "./response-head.ts";
+import { contradicts, hasValidator, type ResponseHead, strongValidators, tagOf } from "./response-head.ts";
 import { objection, objectionToBytes } from "./segment-rules.ts";
 import type { Waiters } from "./shared-work.ts";
 
@@ -165,8 +165,15 @@ export class DigestSource {
     if (kind === "live" && digest.sizeBytes < (range?.sizeBytes ?? 0))
       return failed("resource-missing", `${withoutQuery(name)} does not have this byte range yet.`);
     const outcome = { type: "digested", digest, mediaType: head.mediaType } as const;
+    const refusal = this.#objection(lookup, pieces);
+    // By its type, a short file may turn out to be a playlist.
     return (
-      this.#objection(lookup, pieces) ?? { type: "hashed", outcome, validators: head.validators, isElsewhere }
+      (refusal && { ...refusal, mediaType: head.mediaType }) ?? {
+        type: "hashed",
+        outcome,
+        validators: lookup.isNamed ? strongValidators(head) : head.validators,
+        isElsewhere,
+      }
     );
   }
 
@@ -177,7 +184,7 @@ export class DigestSource {
     if (kind !== "file")
       return objectionToBytes(start, name) ?? (isPrivileged ? notMedia(start, name, mayBeText) : undefined);
     // Without tokens the origin has shown that it serves the file to this viewer.
-    const isUnseen = this.#parts.options.manifestRequireToken && mapped !== undefined;
+    const isUnseen = mapped ? this.#parts.options.manifestRequireToken : isPrivileged;
     return isUnseen && notMedia(start, name) ? tooShort(sizeBytes, name) : undefined;
   }
 

@@ -9,11 +9,12 @@ import { withoutQuery } from "./problems.ts";
  */
 
 const DOTFILE = /(^|[/\\])\.(?!well-known\/|\.)/;
-const KEY = /\.(key|keyinfo|pem|der|p12|pfx|env)$/i;
-const PLAYLIST = /\.(m3u8?|mpd)$/i;
+/** Some servers drop what follows one of these characters. */
+const KEY = /\.(key|keyinfo|pem|der|p12|pfx|env)($|[;/?#\s])/i;
+const PLAYLIST = /\.(m3u8?|mpd)($|[;?#\s])/i;
 const MEDIA =
   /\.(m?2?ts[av]?|mp[34][av]?|m4[afistv]|fmp4|cmf[atv]|ism[av]|dash|mov|aac|[ae]c3|opus|flac|ogg|web[am])$/i;
-const SUBTITLES = /\.(vtt|webvtt|ttml)$/i;
+const SUBTITLES = /^\s*(WEBVTT|(<\?xml[^>]*>\s*)?<tt[\s>:])/;
 /** What a file or a fragment begins with: a box of ISO BMFF, an ID3 tag, or an element of WebM. */
 const CONTAINER = /^(.{4}(ftyp|styp|sidx|moof|emsg|prft)|ID3)/s;
 const WEBM_IDS: ReadonlySet<string> = new Set(["1a45dfa3", "1f43b675"]);
@@ -44,7 +45,7 @@ export function privateName(path: string, isSegment: boolean): Failure | undefin
  */
 export function notMedia(start: Buffer, name: string, mayBeText = false): Failure | undefined {
   const path = name.replace(/\?.*/s, "");
-  if (start.length === 0 || SUBTITLES.test(path) || isContainer(start)) return undefined;
+  if (start.length === 0 || SUBTITLES.test(start.toString()) || isContainer(start)) return undefined;
   const isText = start.every((byte) => byte >= 0x20 || (byte >= 0x09 && byte <= 0x0d));
   if (MEDIA.test(path) && (mayBeText || !isText)) return undefined;
   return failed(

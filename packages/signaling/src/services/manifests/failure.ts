@@ -68,7 +68,7 @@ export interface Failure {
   readonly status?: number;
   /** The origin's `Retry-After`. */
   readonly retryAfterMs?: number;
-  /** Of a response that was refused as `content-encoded`: it may be a playlist, which can be decoded. */
+  /** Of a response that was refused as a file: it may be a playlist. */
   readonly mediaType?: string | undefined;
 }
 

@@ -82,6 +82,7 @@ export class Followers implements Service {
     const create = () => ({ connection, address, rate: new TokenBucket(MESSAGES), slots: new Map() });
     const follower = ensure(this.#followers, connection, create);
     const { slots } = follower;
+    if (message.stop) return slots.get(slot)?.track === track ? this.#end(follower, slot) : [];
     const replaced = slots.has(slot) || slots.size < MAX_SLOTS ? slot : ([...slots.keys()][0] ?? slot);
     const farewell =
       slots.get(replaced)?.track === track && replaced === slot ? [] : this.#end(follower, replaced);

@@ -1,8 +1,8 @@
 import { formatSegmentList } from "@rivulet/sdk/content";
 import { minute } from "@rivulet/sdk/protocol";
-import { TokenBucket } from "../../admission/rate-limits.ts";
+import { FetchAllowance, type LimitScale, TokenBucket } from "../../admission/rate-limits.ts";
 import { ensure } from "../../maps.ts";
-import { type ByteCache, keyFor } from "./cache.ts";
+import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import type { CachingParts } from "./common-parts.ts";
 import type { DigestCache, Found } from "./digest-cache.ts";
@@ -23,8 +23,10 @@ const LIVE_MS = 2 * minute;
 const SETTLE_MS = 150;
 /** What a track may send to all its followers. */
 const PUSHES = { perSecond: 4, burst: 8 };
-/** A lender's signature may expire at any time. */
-const MAX_LOANS = 2;
+/** Addresses that request a new segment by their own URLs at a time, until two agree. */
+const MAX_TRIALS = 3;
+/** The admissions and segments that one address may add, so that it cannot push those of others out of memory. */
+const ENTRIES = { perSecond: 20, burst: 1000 };
 
 /** A new segment of a live track, for those who follow it. */
 export interface PushedSegment {
@@ -55,29 +57,31 @@ export interface Viewing {
 /** What the origin sees of a viewer. */
 type Request = Pick<Wanted, "url"> & Pick<Caller, "site" | "session">;
 
-interface Segment {
-  /** It is requested like this for all admitted viewers. */
-  lender: Request;
-  hashed?: HashedSegment;
+/** What one address has got by its own URL. */
+interface Result {
+  readonly outcome: Digested;
+  readonly request: Request;
+  isPushed?: boolean;
 }
 
-interface HashedSegment {
-  readonly outcome: Digested;
-  /** The first that has requested it. */
-  readonly address: string;
-  sentTo?: "address" | "all";
-  sealed?: SealedManifest;
+interface Segment {
+  /** By address, as `trials`. */
+  readonly results: Map<string, Result>;
+  readonly trials: Map<string, Promise<Digested | Failure | undefined>>;
+  /** Two addresses have got this. Its request then stands for all admitted viewers. */
+  agreed?: Result | undefined;
 }
 
 interface LiveTracksParts extends CachingParts {
   readonly digests: DigestCache;
   readonly tickets: Tickets;
+  readonly scaleOf?: LimitScale;
   readonly push?: ((segment: PushedSegment) => void) | undefined;
 }
 
 /**
  * Lets a live audience share its requests to the origin. A viewer who is served one current segment is admitted to the track.
- * Each further segment is then requested with one admitted viewer's URL, and its hashes are signed once for all.
+ * Once two addresses have got the same bytes for a further segment, all admitted viewers get its hashes, which are signed once.
  *
  * A client chooses its track's pattern. That discloses nothing: a track has only the segments that the origin has served to
  * a viewer who named the same pattern.
@@ -89,14 +93,16 @@ export class LiveTracks {
   /** By track and number. */
   readonly #segments: ByteCache<Segment>;
   readonly #pushes: ByteCache<TokenBucket>;
+  readonly #entries: FetchAllowance;
 
   constructor(parts: LiveTracksParts) {
     const { create } = parts.caches;
     this.#parts = parts;
     this.#admissions = create((3 * parts.cacheBytes) / 4, () => 0);
-    // With about as much for its list.
-    this.#segments = create((3 * parts.cacheBytes) / 16, ({ lender }) => lender.url.href.length + 4096);
+    // Hashes and URLs, about.
+    this.#segments = create((3 * parts.cacheBytes) / 16, () => 4096);
     this.#pushes = create(parts.cacheBytes / 16, () => 0);
+    this.#entries = new FetchAllowance(ENTRIES, parts.scaleOf);
   }
 
   /** As `DigestCache.digestOf`. It notes the viewer's admission in `viewing`. */
@@ -107,24 +113,35 @@ export class LiveTracks {
     // With its session id, which may select the stream.
     const place = range ? undefined : trackPlaceOf(canonical(url.href), viewing.pattern);
     if (!place) return digests.digestOf(wanted, terms);
-    const own: Request = { url, site, session };
     const key = keyFor(place.pattern, withoutNumber(url, place), site, session?.key || undefined);
     const known = this.#admissions.get(key);
     const isValid = known && clock.now() - known.acceptedAtMs < ADMISSION_MS && Date.now() < known.expiresAt;
-    let admission = isValid ? known : undefined;
-    let found = admission && (await this.#borrow(this.#segmentOf(admission, place, own), own, wanted, terms));
-    if (!found) {
-      found = await digests.find(wanted, terms);
+    const segment = isValid ? this.#segmentOf(known, place, address) : undefined;
+    const tryOwn = async () => {
+      const found = await digests.find(wanted, terms);
       if (found?.type !== "found") return found;
-      admission = this.#admit(found, place, url);
-      if (admission) this.#admissions.set(key, admission);
-    }
-    if (found.type === "failed") return found;
-    if (admission && isLive(found)) {
+      const admission = admissionBy(found, place, url);
+      if (!admission) return found.outcome;
       viewing.admission = admission;
-      this.#push(this.#segmentOf(admission, place, own), found, { ...admission, ...place, address });
+      if (known || this.#entries.take(address, 1, clock.now())) this.#admissions.set(key, admission);
+      const own = this.#segmentOf(admission, place, address);
+      if (own) noteResult(own, address, { outcome: found.outcome, request: { url, site, session } });
+      if (own) this.#push(own, found, { ...admission, ...place, address });
+      return found.outcome;
+    };
+    if (!known || !segment) return tryOwn();
+    for (let waits = 0; waits <= MAX_TRIALS; waits++) {
+      const found = await this.#borrow(segment, wanted, terms);
+      if (found) {
+        viewing.admission = known;
+        this.#push(segment, found, { ...known, ...place, address });
+        return found.outcome;
+      }
+      const { trials } = segment;
+      if (!trials.has(address) && trials.size < MAX_TRIALS) return shared(trials, address, tryOwn);
+      await (trials.get(address) ?? Promise.race(trials.values()));
     }
-    return found.outcome;
+    return tryOwn();
   }
 
   /** `slot`: see `Ticket`. */
@@ -139,72 +156,80 @@ export class LiveTracks {
     });
   }
 
-  /** Undefined if the viewer's own URL has to be tried. */
-  async #borrow(
-    segment: Segment,
-    own: Request,
-    wanted: Wanted,
-    terms: Terms,
-  ): Promise<Found | Failure | undefined> {
-    for (let loans = 0; loans < MAX_LOANS && !isSameRequest(segment.lender, own); loans++) {
-      const { lender } = segment;
-      const { url, ...seen } = lender;
-      const found = await this.#parts.digests.find(
-        { ...wanted, url },
-        { ...terms, caller: { ...terms.caller, ...seen } },
-      );
-      if (found?.type === "found" && found.variant !== undefined && isLive(found)) return found;
-      if (found?.type !== "failed") return undefined;
-      // Without a status, it is not the origin's verdict on the lender.
-      if (!isOfOrigin(found) || (found.code === "resource-missing" && found.status === undefined))
-        return found;
-      if (segment.lender === lender) segment.lender = own;
-    }
+  /** Looks the segment up by the request that stands for this viewer's. Undefined unless there is one, and it gets what it got. */
+  async #borrow(segment: Segment, wanted: Wanted, terms: Terms): Promise<Found | undefined> {
+    const { caller } = terms;
+    const lent = segment.agreed ?? segment.results.get(caller.address);
+    if (!lent) return undefined;
+    const { url, ...seen } = lent.request;
+    const found = await this.#parts.digests.find(
+      { ...wanted, url },
+      { ...terms, caller: { ...caller, ...seen } },
+    );
+    if (
+      found?.type === "found" &&
+      found.variant !== undefined &&
+      isLive(found) &&
+      isSameDigest(found.outcome, lent.outcome)
+    )
+      return found;
+    // Its signature has expired, or the segment has changed. The limits of this viewer's address say nothing of that.
+    if (!found || (found.type === "failed" && !isOfOrigin(found))) return undefined;
+    if (segment.agreed === lent) segment.agreed = undefined;
+    for (const [address, { request }] of segment.results)
+      if (request === lent.request) segment.results.delete(address);
     return undefined;
   }
 
-  #admit(found: Found, { pattern }: TrackPlace, url: URL): Admission | undefined {
-    if (found.variant === undefined || !isLive(found)) return undefined;
-    return {
-      track: keyFor(pattern, found.variant),
-      acceptedAtMs: found.acceptedAtMs,
-      expiresAt: signatureExpiry(url),
-    };
+  #segmentOf({ track }: Admission, { digits }: TrackPlace, address: string): Segment | undefined {
+    const key = `${track} ${digits}`;
+    if (!this.#segments.has(key) && !this.#entries.take(address, 1, this.#parts.clock.now()))
+      return undefined;
+    return ensure(this.#segments, key, () => ({ results: new Map(), trials: new Map() }));
   }
 
-  #segmentOf({ track }: Admission, { digits }: TrackPlace, lender: Request): Segment {
-    return ensure(this.#segments, `${track} ${digits}`, () => ({ lender }));
-  }
-
-  /** To the followers at the first address that has requested it, and to all once a second one has got the same hashes. */
+  /** To the followers at an address that has got the hashes, and to all once two addresses agree. */
   #push(
-    segment: Segment,
-    { outcome, modifiedAt }: Found,
+    { agreed, results }: Segment,
+    { modifiedAt }: Found,
     by: TrackPlace & { track: string; address: string },
   ): void {
     const { signer, clock, push } = this.#parts;
     const { track, pattern, digits, address } = by;
-    if (!segment.hashed || !isSameDigest(segment.hashed.outcome, outcome))
-      segment.hashed = { outcome, address };
-    const { hashed } = segment;
-    const to = hashed.address === address ? "address" : "all";
-    if (hashed.sentTo === "all" || hashed.sentTo === to || outcome.digest.sizeBytes === 0) return;
+    const result = agreed ?? results.get(address);
+    if (!result || result.isPushed || result.outcome.digest.sizeBytes === 0) return;
     if (Math.abs(Date.now() - modifiedAt) < SETTLE_MS) return;
-    if (to === "all" && !ensure(this.#pushes, track, () => new TokenBucket(PUSHES)).take(clock.now())) return;
-    hashed.sentTo = to;
-    const segments = [{ url: pattern.replace("*", digits), mediaType: outcome.mediaType, ...outcome.digest }];
-    const seal = () => (hashed.sealed ??= signer.seal(formatSegmentList({ isLive: true, segments })));
-    push?.({ track, pattern, onlyFor: to === "all" ? undefined : address, seal });
+    if (agreed && !ensure(this.#pushes, track, () => new TokenBucket(PUSHES)).take(clock.now())) return;
+    result.isPushed = true;
+    const { mediaType, digest } = result.outcome;
+    const segments = [{ url: pattern.replace("*", digits), mediaType, ...digest }];
+    const seal = () => signer.seal(formatSegmentList({ isLive: true, segments }));
+    push?.({ track, pattern, onlyFor: agreed ? undefined : address, seal });
   }
+}
+
+function admissionBy(found: Found, { pattern }: TrackPlace, url: URL): Admission | undefined {
+  if (found.variant === undefined || !isLive(found)) return undefined;
+  return {
+    track: keyFor(pattern, found.variant),
+    acceptedAtMs: found.acceptedAtMs,
+    expiresAt: signatureExpiry(url),
+  };
+}
+
+function noteResult(segment: Segment, address: string, result: Result): void {
+  const { results, agreed } = segment;
+  const isSame = (other: Result | undefined) =>
+    other !== undefined && isSameDigest(other.outcome, result.outcome);
+  if (isSame(agreed)) return;
+  if ([...results].some(([other, theirs]) => other !== address && isSame(theirs)))
+    segment.agreed = { ...result };
+  if (isSame(results.get(address))) return;
+  if (results.size > MAX_TRIALS && !results.has(address)) results.clear();
+  results.set(address, result);
 }
 
 /** An origin that sends no date is believed. */
 function isLive({ modifiedAt }: Found): boolean {
   return !(Date.now() - modifiedAt > LIVE_MS);
-}
-
-function isSameRequest(one: Request, other: Request): boolean {
-  return (
-    one.url.href === other.url.href && one.site === other.site && one.session?.key === other.session?.key
-  );
 }

@@ -3,13 +3,14 @@ import type { OriginMapping } from "../../config/origin-mapping.ts";
 import { type Mapped, quoted } from "./allowed-origins.ts";
 import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Lookup } from "./digest-source.ts";
-import { type Failure, failed } from "./failure.ts";
+import { type Failure, failed, isOfOrigin } from "./failure.ts";
 import { folderOf } from "./naming.ts";
 import { fileName, fileTag, notInFolder } from "./origin-folder.ts";
 import { accept } from "./origin-habits.ts";
 import { isSameDigest } from "./piece-digest.ts";
 import { withoutQuery } from "./problems.ts";
 import type { ResponseHead } from "./response-head.ts";
+import { MAX_JOINS } from "./shared-work.ts";
 import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
 
 /** A copy by rsync or on NFS lags behind the CDN. A live segment may take this long to appear, within a request's 2 s. */
@@ -96,10 +97,15 @@ export class MappedVersions {
     const isFolder = mapped.mapping.type === "folder";
     // A query makes no other file of one in a folder.
     const id = isFolder ? idOf({ ...lookup, name: fileName(lookup.name) }) : lookup.id;
-    while (downloads.has(id)) await downloads.join(id, waiters);
+    for (let joins = 0; joins < MAX_JOINS; joins++) {
+      const [known] = versions.get(id) ?? [];
+      if (known && isFolder && (await this.isCurrent(mapped, known))) return known;
+      const result = downloads.has(id) ? await downloads.join(id, waiters) : undefined;
+      if (!result) break;
+      // The first one began before this lookup did.
+      if (joins > 0 && (!("type" in result) || isOfOrigin(result))) return result;
+    }
     const [last] = versions.get(id) ?? [];
-    if (last && isFolder && (await this.isCurrent(mapped, last))) return last;
-    if (downloads.has(id)) return this.#read(lookup, mapped, mediaType);
     return downloads.run(id, waiters, async () => {
       const read = await source.readMapped(lookup, last);
       if ("type" in read) return read;

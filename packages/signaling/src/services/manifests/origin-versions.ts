@@ -2,12 +2,14 @@ import type { Lookup } from "./digest-source.ts";
 import type { DigestStore } from "./digest-store.ts";
 import { type Failure, RETRY_MS } from "./failure.ts";
 import { accept, type OriginHabits } from "./origin-habits.ts";
-import { isSameDigest } from "./piece-digest.ts";
+import { type Digested, isSameDigest } from "./piece-digest.ts";
 import { contradicts, hasValidator, tagOf } from "./response-head.ts";
+import { MAX_JOINS } from "./shared-work.ts";
 import { fits, SEGMENT_MAX_AGE_MS, type Version, type VersionParts } from "./versions.ts";
 
 /** Of one name. With more, as with a watermark for each viewer, nothing can be shared anyway. */
 const MAX_VERSIONS = 4;
+const SEVERAL = "several addresses";
 
 interface OriginVersionsParts extends VersionParts {
   readonly habits: OriginHabits;
@@ -21,6 +23,8 @@ interface OriginVersionsParts extends VersionParts {
  */
 export class OriginVersions {
   readonly #parts: OriginVersionsParts;
+  /** An address, or `SEVERAL`. */
+  readonly #servedTo = new WeakMap<Digested, string>();
 
   constructor(parts: OriginVersionsParts) {
     this.#parts = parts;
@@ -28,9 +32,50 @@ export class OriginVersions {
 
   /** `confirmed`: what this request got before. Undefined if that would take a download which the terms do not allow. */
   async find(lookup: Lookup, confirmed: Version | undefined): Promise<Version | Failure | undefined> {
+    const found = await this.#find(lookup, confirmed);
+    if (found && !("type" in found)) this.#noteServed(lookup, found);
+    return found;
+  }
+
+  /** Whether it is being downloaded. */
+  isDownloading(id: string): boolean {
+    return this.#parts.downloads.has(id) || this.#parts.downloads.has(untried(id));
+  }
+
+  /** A folder varies once two versions of a segment have each gone to two addresses. One client can get any bytes. */
+  #noteServed({ id, kind, folder, caller, name }: Lookup, { outcome }: Version): void {
+    const { versions, clock, problems } = this.#parts;
+    const first = this.#servedTo.get(outcome) ?? caller.address;
+    this.#servedTo.set(outcome, first === caller.address ? first : SEVERAL);
+    // An older one of a live stream may be of an earlier broadcast.
+    const isCurrent = (one: Version) =>
+      one.changes === folder.changes && clock.now() - one.hashedAtMs < RETRY_MS;
+    const common = versions
+      .get(id)
+      ?.filter((one) => isCurrent(one) && this.#servedTo.get(one.outcome) === SEVERAL);
+    if (kind !== "live" || !common || common.length < 2) return;
+    folder.varied();
+    problems.varies(name);
+  }
+
+  /**
+   * Waits for another's download, after which a confirmation is enough. A credential that the origin has never accepted may be
+   * refused, so those that it has accepted do not wait for it.
+   */
+  async #awaitDownload({ id, credential, waiters }: Lookup): Promise<void> {
+    const { downloads } = this.#parts;
+    for (let joins = 0; joins < MAX_JOINS; joins++) {
+      const running =
+        downloads.join(id, waiters) ??
+        (credential.servedAtMs === undefined ? downloads.join(untried(id), waiters) : undefined);
+      if (!running || !("type" in (await running))) return;
+    }
+  }
+
+  async #find(lookup: Lookup, confirmed: Version | undefined): Promise<Version | Failure | undefined> {
     const { id, via, folder, kind, isDoubted } = lookup;
     await this.#load(lookup);
-    while (this.#parts.downloads.has(id)) await this.#parts.downloads.join(id, lookup.waiters);
+    if (this.isDownloading(id)) await this.#awaitDownload(lookup);
     const versions = this.#parts.versions.get(id) ?? [];
     const own = confirmed ?? versions.find((one) => one.via === via);
     const mayDownload = lookup.mayDownload?.() ?? true;
@@ -74,7 +119,8 @@ export class OriginVersions {
   }
 
   #download(lookup: Lookup, known: { readonly own: Version | undefined }): Promise<Version | Failure> {
-    return this.#parts.downloads.run(lookup.id, lookup.waiters, () => this.#hash(lookup, known));
+    const key = lookup.credential.servedAtMs === undefined ? untried(lookup.id) : lookup.id;
+    return this.#parts.downloads.run(key, lookup.waiters, () => this.#hash(lookup, known));
   }
 
   /** `own`: what this URL had before. `expected`: what it is requested conditionally for. */
@@ -99,11 +145,7 @@ export class OriginVersions {
       if (own && !isSameDigest(own.outcome, found.outcome) && !isElsewhere)
         this.#wasWrong(lookup, own, found);
       const isOneOfMany = !own && !same && versions.some(({ changes }) => changes === folder.changes);
-      // An older one of a live stream may be of an earlier broadcast.
-      const isRival = (one: Version) =>
-        one.credential && (kind === "vod" || clock.now() - one.hashedAtMs < RETRY_MS);
-      if (isOneOfMany && !isElsewhere && versions.some(isRival)) folder.varied();
-      if (isOneOfMany && versions.some(isRival)) problems.varies(name);
+      if (kind === "vod" && isOneOfMany && versions.some((one) => one.credential)) problems.varies(name);
       folder.hasValidators ||= hasValidator(validators);
     }
     if (same?.credential && !isElsewhere) this.#parts.habits.join(credential, same.credential);
@@ -153,4 +195,9 @@ export class OriginVersions {
           one.hashedAtMs > oldestMs,
       );
   }
+}
+
+/** The key of a download with a credential that the origin has not accepted yet. */
+function untried(id: string): string {
+  return `untried ${id}`;
 }

@@ -72,6 +72,12 @@ export function hasValidator(validators: Validators | undefined): boolean {
   return validators?.etag !== undefined || validators?.lastModified !== undefined;
 }
 
+/** Without a lone date in whose second the response was sent: the file may have grown within it (RFC 9110 §8.8.2.2). */
+export function strongValidators({ validators, date }: ResponseHead): Validators {
+  const isWeak = !tagOf(validators) && date && Date.parse(validators.lastModified ?? "") >= date.timeMs;
+  return isWeak ? { ...validators, lastModified: undefined } : validators;
+}
+
 /** The tag for `If-None-Match`. Unlike a date, it also tells another URL's bytes from these. */
 export function tagOf({ etag, weakEtag, lastModified }: Validators): string | undefined {
   return etag ?? (lastModified === undefined ? undefined : weakEtag);

@@ -106,7 +106,9 @@ export class SegmentLists {
     });
     const admission = viewing?.admission;
     const ticket =
-      follow && admission && liveTracks.ticketFor(admission, keyFor(playlist.href, follow.group), caller);
+      follow &&
+      admission &&
+      liveTracks.ticketFor(admission, keyFor(playlist.href, follow.group.split(" ")[0]), caller);
     const text = formatSegmentList({ isLive: call.isLive, segments });
     return { list: ensure(this.#sealed, text, () => signer.seal(text)), ticket };
   }
@@ -195,6 +197,8 @@ export class SegmentLists {
   async #check(item: Item, root: string, call: Call): Promise<boolean | Failure | undefined> {
     const isSame = ({ digest }: Digested) => Buffer.from(digest.root).toString("base64url") === root;
     let found = await this.#first(item, call);
+    // The verdict would confirm a guess.
+    if (found?.type === "digested" && item.range && isGuessable(found.digest.sizeBytes)) return undefined;
     if (found?.type === "digested" && !isSame(found)) {
       item.found = undefined;
       found = await this.#digestOf(item, call, { isDoubted: true });

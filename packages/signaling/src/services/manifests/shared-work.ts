@@ -1,5 +1,7 @@
 /** More would not get a queued fetch its slot any sooner. */
 const MAX_ADDRESSES = 4;
+/** How often a lookup waits for another's work. It then does its own, which takes its turn among its address's fetches. */
+export const MAX_JOINS = 3;
 
 /** The addresses that wait for one lookup. Its fetches run on the share of the least busy one; see `FetchSlots`. */
 export class Waiters {

@@ -7,7 +7,7 @@ export interface TrackPlace {
 
 /**
  * Where a segment stands in a track. `proposed`: the pattern that the page has found in its own requests. Without one, the file's
- * last number counts, unless another is larger: it is then more likely that of a channel or a rendition.
+ * last number counts, if all others are single digits below it. Otherwise it may be that of a channel or a rendition.
  */
 export function trackPlaceOf(name: string, proposed: string | undefined): TrackPlace | undefined {
   if (proposed !== undefined) {
@@ -21,8 +21,9 @@ export function trackPlaceOf(name: string, proposed: string | undefined): TrackP
   const stem = name.replace(/(\.\w{1,8})?(\?.*)?$/s, "");
   const start = stem.lastIndexOf("/") + 1;
   const numbers = [...stem.slice(start).matchAll(/\d+/g)];
-  const last = numbers.at(-1);
-  if (!last || numbers.some(([digits]) => Number(digits) > Number(last[0]))) return undefined;
+  const last = numbers.pop();
+  if (!last || numbers.some(([digits]) => digits.length > 1 || Number(digits) > Number(last[0])))
+    return undefined;
   return { pattern: withStar(name, start + last.index, last[0]), digits: last[0] };
 }
 

@@ -21,11 +21,22 @@ async function event(t: TestContext, { isPinned = false } = {}) {
   const options: Partial<RivuletOptions> = isPinned ? { manifestKey: x } : {};
   const socket = {
     pushed: [] as string[],
+    /** The `stop` of each message. */
+    follows: [] as (boolean | undefined)[],
+    welcomeAgain() {},
     edit: (message: SegmentsMessage): SegmentsMessage | undefined => message,
   };
   const watched: typeof tracker = (given) =>
     tracker({
       ...given,
+      onManifestService(info, follow) {
+        socket.welcomeAgain = () =>
+          given.onManifestService?.(info, (ticket, stop) => {
+            socket.follows.push(stop);
+            follow(ticket, stop);
+          });
+        socket.welcomeAgain();
+      },
       onSegments(message) {
         const edited = socket.edit(message);
         if (edited) given.onSegments?.(edited);
@@ -98,4 +109,16 @@ test("a viewer whose lists stop coming loads one segment from the origin, and th
   await lead(5);
   assert.equal((await cost(() => bob.play(EVENT, one(5), 1500))).isShared, false);
   assert.equal((await cost(() => lead(6).then(() => bob.play(EVENT, one(6))))).isShared, true);
+});
+
+test("a viewer shows its ticket again on a new connection, and withdraws it when the stream ends", async (t) => {
+  const { bob, one, socket } = await event(t);
+  socket.follows.length = 0;
+  socket.welcomeAgain();
+  assert.deepEqual(socket.follows, [undefined]);
+  await bob.load(
+    EVENT,
+    one(4).map((segment) => ({ ...segment, windowMs: 100 })),
+  );
+  await waitFor(() => socket.follows.includes(true));
 });

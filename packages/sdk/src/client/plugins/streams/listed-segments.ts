@@ -113,8 +113,8 @@ export class ListedSegments {
     return this.#predictor.after(this.#resources.get(idOf(file)) ?? -1, most).length;
   }
 
-  /** Adds what the manifest service has listed, in playback order. */
-  async list(segments: readonly ListedSegment[]): Promise<void> {
+  /** Adds what the manifest service has listed, in playback order. `after`: the segment before them, if known. */
+  async list(segments: readonly ListedSegment[], after?: FileHashes): Promise<void> {
     const open = await this.open;
     const at = this.#parts.environment.now();
     const resources = segments.map(({ url, offset, ...file }) => {
@@ -124,7 +124,7 @@ export class ListedSegments {
       dropOldest(this.#listed.set(key, { file, at }), MAX_LISTED);
       return this.#add(key, file);
     });
-    this.#predictor.listed(resources);
+    this.#predictor.listed([(after && this.#resources.get(idOf(after))) ?? -1, ...resources]);
     this.#grew(open);
   }
 

@@ -16,14 +16,15 @@ interface Track {
   /** See `SegmentsMessage`. Undefined while no lists are pushed. */
   oneIn?: number | undefined;
   /** The last pushed segment, which the next one follows. */
-  pushed?: readonly ListedSegment[];
+  pushed?: ListedSegment | undefined;
+  ticket?: string;
   onPushed?: () => void;
 }
 
 interface SegmentListsParts extends Pick<StreamParts, "options" | "environment" | "sources" | "offer"> {
   readonly playlist: string;
   readonly service: ManifestServiceInfo;
-  readonly onList: (segments: readonly ListedSegment[]) => Promise<void>;
+  readonly onList: (segments: readonly ListedSegment[], after?: ListedSegment) => Promise<void>;
 }
 
 /**
@@ -41,6 +42,7 @@ export class SegmentLists {
 
   close(): void {
     this.#parts.offer.listeners.delete(this.#receive);
+    this.#follow(true);
   }
 
   /**
@@ -49,7 +51,7 @@ export class SegmentLists {
    */
   pushed(name: string, url: string): Promise<void> | undefined {
     const track = this.#tracks.get(name);
-    const last = track?.pushed?.[0]?.url ?? url;
+    const last = track?.pushed?.url ?? url;
     // They differ only in their numbers.
     const isNewer = url.length === last.length ? url > last : url.length > last.length;
     if (!track?.oneIn || !isNewer || this.#parts.environment.random.next() * track.oneIn < 1)
@@ -78,7 +80,7 @@ export class SegmentLists {
     dropOldest(this.#tracks.set(name, track), MAX_TRACKS);
     if (!track.retries.mayTry) return undefined;
     const loading: Promise<void> = queryOf()
-      .then((query) => this.#load(query))
+      .then((query) => this.#load(query, track))
       .then(
         () => track.retries.succeeded(),
         (error: unknown) =>
@@ -91,27 +93,33 @@ export class SegmentLists {
     return loading;
   }
 
-  async #load(query: SegmentQuery): Promise<void> {
-    const file = this.#parts.service.named ? this.#posted(query) : this.#released(query);
+  async #load(query: SegmentQuery, track: Track): Promise<void> {
+    const file = this.#parts.service.named ? this.#posted(query, track) : this.#released(query);
     if (!file) return;
     await this.#parts.onList(await this.#read(file));
   }
 
   /** A list that is invalid is like one that never came. */
-  readonly #receive = ({ track: name, oneIn, list, signature }: SegmentsMessage): void => {
-    const track = this.#tracks.get(name);
+  readonly #receive = (message?: SegmentsMessage): void => {
+    if (!message) return this.#follow();
+    const { oneIn, list, signature } = message;
+    const track = this.#tracks.get(message.track);
     if (!track) return;
     track.oneIn = oneIn;
     const fetch = async () => new Response(list, { headers: { [SIGNATURE_HEADER]: signature } });
     this.#read({ ...this.#file({}), fetch })
       .then((segments) => {
-        const all = [...(track.pushed ?? []), ...segments];
-        track.pushed = segments;
-        return this.#parts.onList(all);
+        const { pushed } = track;
+        track.pushed = segments[0];
+        return this.#parts.onList(segments, pushed);
       })
       .catch(Boolean)
       .then(() => track.onPushed?.());
   };
+
+  #follow(stop?: boolean): void {
+    for (const { ticket } of this.#tracks.values()) if (ticket) this.#parts.offer.follow?.(ticket, stop);
+  }
 
   async #read(file: ManifestFile): Promise<readonly ListedSegment[]> {
     const { bytes } = await this.#parts.sources.download(file);
@@ -119,14 +127,17 @@ export class SegmentLists {
   }
 
   /** A string is sent as `text/plain`, which needs no CORS preflight. */
-  #posted(query: SegmentQuery): ManifestFile {
+  #posted(query: SegmentQuery, track: Track): ManifestFile {
     // Proxies route by it.
     const file = this.#file(this.#parts.service.mapped ? { mapped: "1" } : {});
     const body = JSON.stringify(query);
     const fetch: ManifestFile["fetch"] = async (url, init) => {
       const response = await file.fetch(url, { ...init, method: "POST", body });
       const ticket = response.headers.get(TICKET_HEADER);
-      if (ticket) this.#parts.offer.follow?.(ticket);
+      if (ticket) {
+        track.ticket = ticket;
+        this.#parts.offer.follow?.(ticket);
+      }
       return response;
     };
     return { ...file, fetch };

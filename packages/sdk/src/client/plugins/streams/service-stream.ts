@@ -89,8 +89,8 @@ export class ServiceStream implements StreamHashes {
     this.#lists = new SegmentLists({
       ...parts,
       ...stream,
-      onList: async (segments) => {
-        await this.#segments.list(segments);
+      onList: async (segments, after) => {
+        await this.#segments.list(segments, after);
         await this.#compare();
       },
     });
@@ -325,7 +325,9 @@ export class ServiceStream implements StreamHashes {
   #sendOffers(): void {
     clearTimeout(this.#batchTimer);
     this.#batchTimer = undefined;
-    if (this.#report.hasNews) void this.#lists.request("", () => this.#query({}));
+    // They tell the service which downloads pay.
+    if (this.#report.hasNews && !this.#stream.service.mapped)
+      void this.#lists.request("", () => this.#query({}));
   }
 
   async #compare(): Promise<void> {
