@@ -5,11 +5,12 @@ import { positiveInteger, readArguments } from "./support/arguments.ts";
 import { HEAP_MB, startEvent } from "./support/audience/event.ts";
 import { rounded } from "./support/results.ts";
 
-const ARRIVALS_PER_SECOND = 500;
 const SETTLE_MS = 6000;
+const MAX_RECOVERY_TRIES = 45;
 const NEWCOMERS = 250;
 const UNFINISHED_BODIES = 500;
-const USAGE = "npm run bench -- audience [--viewers 5000] [--processes 1] [--seconds 30] [--signed]";
+const USAGE =
+  "npm run bench -- audience [--viewers 5000] [--processes 1] [--seconds 30] [--rate 500] [--signed]";
 
 const setup = readArguments(() => {
   const text = (value: string) => ({ type: "string", default: value }) as const;
@@ -18,6 +19,7 @@ const setup = readArguments(() => {
       viewers: text("5000"),
       processes: text("1"),
       seconds: text("30"),
+      rate: text("500"),
       signed: { type: "boolean" },
     },
   });
@@ -25,6 +27,7 @@ const setup = readArguments(() => {
     viewers: positiveInteger(values.viewers),
     processes: positiveInteger(values.processes),
     seconds: positiveInteger(values.seconds),
+    arrivalsPerSecond: positiveInteger(values.rate),
     isSigned: values.signed === true,
   };
 }, USAGE);
@@ -39,7 +42,7 @@ function note(some: Record<string, number>): void {
 
 const event = await startEvent(setup);
 try {
-  const arrivalSeconds = setup.viewers / ARRIVALS_PER_SECOND;
+  const arrivalSeconds = setup.viewers / setup.arrivalsPerSecond;
   event.crowd.arrive(setup.viewers, arrivalSeconds * 1000);
   note({ arrivalSeconds, allInSeconds: await event.allIn() });
   await pause(SETTLE_MS);
@@ -57,6 +60,9 @@ try {
   await event.crash();
   await event.allIn();
   note({ allBackSeconds: (performance.now() - crashedAtMs) / 1000 });
+  for (let tries = 0; !((await event.measure(2)).inTime >= 0.99); tries++)
+    if (tries > MAX_RECOVERY_TRIES) throw new Error("The viewers do not get their hashes back.");
+  note({ hashesBackSeconds: (performance.now() - crashedAtMs) / 1000 });
   await pause(SETTLE_MS);
 
   event.crowd.arrive(NEWCOMERS, 1000);

@@ -68,7 +68,7 @@ export class Viewer {
     this.#awaited = { segment, untilMs: performance.now() + WAIT_MS };
     if (this.#isRequesting) return;
     if (random.next() * this.#oneIn < 1) this.#request(segment);
-    else this.#oneIn = 0;
+    else this.#oneIn >>= 3;
   }
 
   leave(): void {

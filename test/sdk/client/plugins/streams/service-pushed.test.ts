@@ -100,15 +100,18 @@ test("in a crowd a viewer waits for the list of a new segment, but requests that
   assert.ok((await cost(() => bob.play(EVENT, one(6), 1500))).requests > 0);
 });
 
-test("a viewer whose lists stop coming loads one segment from the origin, and then requests them again", async (t) => {
+test("a viewer whose lists stop coming loads from the origin, and soon requests them again", async (t) => {
   const { bob, one, lead, cost, socket } = await event(t);
   socket.edit = (message) => ({ ...message, ...IN_A_CROWD });
   await lead(4);
   await bob.play(EVENT, one(4));
   socket.edit = () => undefined;
-  await lead(5);
-  assert.equal((await cost(() => bob.play(EVENT, one(5), 1500))).isShared, false);
-  assert.equal((await cost(() => lead(6).then(() => bob.play(EVENT, one(6))))).isShared, true);
+  const shared = [];
+  for (let n = 5; n < 12; n++)
+    shared.push(
+      (await cost(() => lead(n).then(() => bob.play(EVENT, one(n), n < 11 ? 1000 : 60_000)))).isShared,
+    );
+  assert.deepEqual([shared[0], shared.at(-1)], [false, true]);
 });
 
 test("a viewer shows its ticket again on a new connection, and withdraws it when the stream ends", async (t) => {

@@ -56,8 +56,8 @@ export class SegmentLists {
     const isNewer = url.length === last.length ? url > last : url.length > last.length;
     if (!track?.oneIn || !isNewer || this.#parts.environment.random.next() * track.oneIn < 1)
       return undefined;
-    // If it fails to come, the page does not wait again.
-    track.oneIn = undefined;
+    // If it fails to come, more pages request the next one. All at once would overwhelm a server that has just restarted.
+    track.oneIn >>= 3;
     return new Promise((resolve) => {
       track.onPushed = resolve;
     });
