@@ -227,7 +227,7 @@ export class Viewer {
     this.#listed = Math.max(this.#listed, Number(segment));
     if (!this.#awaited) return;
     if (this.#listed < this.#awaited.segment) {
-      if (!this.#isRequesting && performance.now() < this.#awaited.untilMs)
+      if (this.#oneIn === 1 && !this.#isRequesting && performance.now() < this.#awaited.untilMs)
         this.#request(this.#awaited.segment);
       return;
     }

@@ -96,6 +96,8 @@ test("in a crowd a viewer waits for the list of a new segment, but requests that
   await lead(4);
   await bob.play(EVENT, one(4));
   assert.equal((await cost(() => Promise.all([bob.play(EVENT, one(5)), lead(5)]))).requests, 0);
+  const waiting = () => Promise.all([bob.play(EVENT, one(8)), lead(7).then(() => lead(8))]);
+  assert.equal((await cost(waiting)).requests, 0, "after the list of an earlier segment");
   await lead(9);
   assert.ok((await cost(() => bob.play(EVENT, one(6), 1500))).requests > 0);
 });

@@ -18,7 +18,7 @@ interface Track {
   /** The last pushed segment, which the next one follows. */
   pushed?: ListedSegment | undefined;
   ticket?: string;
-  onPushed?: () => void;
+  onPushed?: () => unknown;
 }
 
 interface SegmentListsParts extends Pick<StreamParts, "options" | "environment" | "sources" | "offer"> {
@@ -46,20 +46,22 @@ export class SegmentLists {
   }
 
   /**
-   * Settles with a track's next pushed list. Undefined if the segment with this canonical URL is not expected in it, or this page is
-   * to request it for all.
+   * Settles when the segment with this canonical URL is pushed, or will not be. Undefined if it is not expected, or this page is to
+   * request it for all.
    */
   pushed(name: string, url: string): Promise<void> | undefined {
     const track = this.#tracks.get(name);
-    const last = track?.pushed?.url ?? url;
-    // They differ only in their numbers.
-    const isNewer = url.length === last.length ? url > last : url.length > last.length;
-    if (!track?.oneIn || !isNewer || this.#parts.environment.random.next() * track.oneIn < 1)
+    if (
+      !track?.oneIn ||
+      !isAfter(url, track.pushed) ||
+      this.#parts.environment.random.next() * track.oneIn < 1
+    )
       return undefined;
     // If it fails to come, more pages request the next one. All at once would overwhelm a server that has just restarted.
     track.oneIn >>= 3;
     return new Promise((resolve) => {
-      track.onPushed = resolve;
+      // The late list of an earlier segment is no reason for a request.
+      track.onPushed = () => (track.oneIn === 1 || !isAfter(url, track.pushed)) && resolve();
     });
   }
 
@@ -155,4 +157,9 @@ export class SegmentLists {
     const { options, sources, playlist } = this.#parts;
     return sources.file(serviceUrl(options.signal, "/segments", { playlist, ...query }));
   }
+}
+
+/** A track's URLs differ only in their numbers. */
+function isAfter(url: string, { url: other }: { readonly url: string } = { url }): boolean {
+  return url.length === other.length ? url > other : url.length > other.length;
 }
