@@ -18,13 +18,15 @@ async function play(
 ) {
   const site = await packager(t, ({ pathname, searchParams }, response) => {
     // These take their slots and never give them back.
-    if (pathname.includes("stuck") || searchParams.get("token")?.startsWith("stuck")) return true;
-    return searchParams.get("token") === "forged" && response.writeHead(403).end();
+    if (pathname.includes("stuck")) return true;
+    return searchParams.get("token")?.startsWith("forged") && response.writeHead(403).end();
   });
   const { originMap } = site.sources.mapped;
   const { post, clock, service } = await titleStage(t, isMapped ? [] : [site.cdn], {
     ...(isMapped && { originMap }),
     manifestMaxQueuedFetches: 64,
+    // A viewer who waited for a stuck fetch must not be saved by its timeout.
+    manifestSilenceMs: 120_000,
   });
   const report = (files: string[], peerBytes: number) => [
     { folder: site.base, files, originBytes: 0, peerBytes },
@@ -58,7 +60,7 @@ async function play(
     },
     (n) => {
       for (let k = 0; k < 50; k++)
-        void send([`${n}.ts?token=stuck${k}`], { live: false, loaded: report([], 20_000) });
+        void send([`${n}.ts?token=forged${k}`], { live: false, loaded: report([], 20_000) });
     },
     async () => {
       // Downloads that save nothing, under viewer ids of its own.
