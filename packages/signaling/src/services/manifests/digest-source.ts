@@ -167,14 +167,9 @@ export class DigestSource {
     const outcome = { type: "digested", digest, mediaType: head.mediaType } as const;
     const refusal = this.#objection(lookup, pieces);
     // By its type, a short file may turn out to be a playlist.
-    return (
-      (refusal && { ...refusal, mediaType: head.mediaType }) ?? {
-        type: "hashed",
-        outcome,
-        validators: lookup.isNamed ? strongValidators(head) : head.validators,
-        isElsewhere,
-      }
-    );
+    if (refusal) return { ...refusal, mediaType: head.mediaType };
+    const kept = lookup.isNamed ? strongValidators(head) : head.validators;
+    return { type: "hashed", outcome, validators: kept, isElsewhere };
   }
 
   #objection(lookup: Lookup, { start, sizeBytes }: PieceDigest): Failure | undefined {

@@ -25,7 +25,7 @@ const TS_SYNC = 0x47;
 export const SNIFFED_BYTES = 256;
 /** Peers never exchange less, so nothing is lost by withholding it. */
 const MIN_UNGUESSABLE_BYTES = 1024;
-const MIN_PIECE_BYTES = 32;
+const MIN_LAST_PIECE_BYTES = 32;
 /** Of a script or a configuration with a media extension, such as `.ts`, most may be known. */
 export const MAX_SHORT_TEXT_BYTES = 16 * 1024;
 
@@ -57,7 +57,7 @@ export function notMedia(start: Buffer, name: string, mayBeText = false): Failur
 /** Whether so many bytes, or their last piece, could be found by trying. */
 export function isGuessable(sizeBytes: number): boolean {
   const lastPieceBytes = sizeBytes % pieceBytesFor(sizeBytes);
-  return sizeBytes < MIN_UNGUESSABLE_BYTES || (lastPieceBytes > 0 && lastPieceBytes < MIN_PIECE_BYTES);
+  return sizeBytes < MIN_UNGUESSABLE_BYTES || (lastPieceBytes > 0 && lastPieceBytes < MIN_LAST_PIECE_BYTES);
 }
 
 /** For a file that the owner's token allows, but that may be a password. */

@@ -42,12 +42,12 @@ export class Folder {
 
   /** The same URL has other bytes with each request. One address can cause that by naming a segment while it grows. */
   isUnstable(address: string): boolean {
+    if (this.#lengthOf(this.#rewrites) < UNSTABLE_AFTER) return false;
     const byOthers = [...this.#rewritesBy.values()]
       .sort((a, b) => b - a)
       .slice(1)
       .reduce((sum, count) => sum + count, 0);
-    const isAffected = this.#rewritesBy.of(address) >= UNSTABLE_AFTER || byOthers >= UNSTABLE_AFTER - 1;
-    return this.#lengthOf(this.#rewrites) >= UNSTABLE_AFTER && isAffected;
+    return this.#rewritesBy.of(address) >= UNSTABLE_AFTER || byOthers >= UNSTABLE_AFTER - 1;
   }
 
   varied(): void {

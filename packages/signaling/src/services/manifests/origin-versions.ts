@@ -47,13 +47,14 @@ export class OriginVersions {
     const { versions, clock, problems } = this.#parts;
     const first = this.#servedTo.get(outcome) ?? caller.address;
     this.#servedTo.set(outcome, first === caller.address ? first : SEVERAL);
-    // An older one of a live stream may be of an earlier broadcast.
+    if (kind !== "live") return;
+    // An older one may be of an earlier broadcast.
     const isCurrent = (one: Version) =>
       one.changes === folder.changes && clock.now() - one.hashedAtMs < RETRY_MS;
     const common = versions
       .get(id)
       ?.filter((one) => isCurrent(one) && this.#servedTo.get(one.outcome) === SEVERAL);
-    if (kind !== "live" || !common || common.length < 2) return;
+    if (!common || common.length < 2) return;
     folder.varied();
     problems.varies(name);
   }
