@@ -140,12 +140,12 @@ describe("the demo's share page", () => {
     const { keyboard } = sender.page;
     await sender.page.waitForSelector(".staging");
     const order: string[] = [];
-    for (let presses = 0; presses < 10; presses++) {
+    for (let presses = 0; presses < 11; presses++) {
       await keyboard.press("Tab");
       order.push(await focused(sender));
     }
     const head = ["Skip to content", "Rivulet", "Gallery", "Video", "Live", "Share", "Together", "Network"];
-    assert.deepEqual(order, [...head, "Status", "Choose files"]);
+    assert.deepEqual(order, [...head, "Device", "Status", "Choose files"]);
     const path = await disk.write("typed.txt", randomBytes(2000, 3));
     await chooseBy(sender, [path], () => keyboard.press("Enter"));
     await sender.until(
