@@ -34,6 +34,15 @@ async function openSeeder(t: TestContext, stage: Stage, link = MARKED): Promise<
   stage.origin.log.reset();
 }
 
+/** A peer says what it has a moment after it has connected. Once it has sent the file's last piece, the page knows. */
+async function findSeeder(page: Page): Promise<void> {
+  await connected(page);
+  await page.evaluate(
+    `Rivulet.current.fetch("${PATH}", { headers: { range: "bytes=-1" } }).then((response) => response.text())`,
+  );
+  await waitFor(async () => (await stats({ page })).peerBytes > 0);
+}
+
 /** The origin's next response stops after a third of the file. The result cuts its connection. */
 function stallOrigin({ origin }: Stage): () => void {
   origin.faults.set(PATH, { stallAfterBytes: SIZE_BYTES / 3, times: 1 });
@@ -44,7 +53,7 @@ test("a download seeds the next visitor's, which has the link's file name", asyn
   const stage = await openSite(t);
   await openSeeder(t, stage, UNMARKED);
   const { page, folder } = await openDownloader(t, stage);
-  await connected(page);
+  await findSeeder(page);
   await clickLink(page, `data-rivulet href="${PATH}" download="Größe (it's) 地图.zip"`);
   assert.equal(await folder.saved("Größe (it's) 地图.zip"), stage.hash);
   assert.equal(await finalState(page), "done");
@@ -68,7 +77,7 @@ test("a link to an archive needs no attribute to come from peers", async (t) => 
   const stage = await openSite(t);
   await openSeeder(t, stage);
   const { page, folder } = await openDownloader(t, stage);
-  await connected(page);
+  await findSeeder(page);
   await clickLink(page, `href="${PATH}" target="_blank"`);
   assert.equal(await folder.saved(NAME), stage.hash);
   assert.ok(stage.copies() < 0.5, `the origin sent ${stage.copies()} copies`);
@@ -85,7 +94,7 @@ test("the next page's peers continue a download", async (t) => {
   await openSeeder(t, stage);
   await page.goto(`${stage.origin.url}/worker.html`);
   await controlled(page);
-  await connected(page);
+  await findSeeder(page);
   stage.origin.server.closeAllConnections();
   assert.equal(await folder.saved(NAME), stage.hash);
   assert.ok(stage.copies() < 0.3, `the origin sent ${stage.copies()} copies`);

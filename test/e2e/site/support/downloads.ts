@@ -99,7 +99,7 @@ export async function finalState(page: Page): Promise<string | undefined> {
   return state();
 }
 
-/** Waits until the page is connected to a peer, which says what it has as soon as it is. */
+/** Waits until the page is connected to a peer. */
 export async function connected(page: Page): Promise<void> {
   await waitFor(() =>
     page.evaluate(() => (window as unknown as PageWindow).Rivulet.current.stats.peers.length),
