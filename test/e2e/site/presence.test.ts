@@ -264,6 +264,11 @@ fullTest(
 
     stage.origin.files.set("/own.js", Buffer.from("onmessage = () => skipWaiting()"));
     await page.evaluate("void navigator.serviceWorker.register('/own.js')");
-    await waitFor(() => page.evaluate("navigator.serviceWorker.controller?.scriptURL.endsWith('/own.js')"));
+    const activeWorker = `navigator.serviceWorker.getRegistration("/").then(({ active }) => active?.scriptURL)`;
+    const ownUrl = `${stage.origin.url}/own.js`;
+    await waitFor(() => page.evaluate(activeWorker), { until: (url) => url === ownUrl });
+    // If its activation took over a second, a stand-in has this page by now (service-worker-handover.ts).
+    await page.reload();
+    assert.equal(await page.evaluate("navigator.serviceWorker.controller?.scriptURL"), ownUrl);
   },
 );
