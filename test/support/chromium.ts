@@ -16,6 +16,8 @@ export const IN_PARALLEL = [
 export const FAKE_DEVICES = [
   "--use-fake-device-for-media-stream=device-count=3",
   "--use-fake-ui-for-media-stream",
+  // A page with a real permission gets addresses, not mDNS names. A fake one does not count.
+  "--disable-features=WebRtcHideLocalIpsWithMdns",
 ];
 
 /** How long an unused shared browser stays open, ms. */

@@ -21,6 +21,8 @@ const PREFERENCES = {
 export const FAKE_DEVICE_PREFERENCES = {
   "media.navigator.streams.fake": true,
   "media.navigator.permission.disabled": true,
+  // A page that uses a real camera gets addresses, not mDNS names. A fake one does not count.
+  "media.peerconnection.ice.obfuscate_host_addresses": false,
   "media.autoplay.default": 0,
   // Without an output device an AudioContext never starts.
   "media.cubeb.force_mock_context": true,

@@ -193,6 +193,21 @@ describe("a call", () => {
       for (const each of pair) assert.equal(await each.run(() => here.descriptions), 2);
     });
 
+    fullTest(`plays on if Firefox's checks overtake its new candidates, with polite ${polite}`, async (t) => {
+      const pair = await mixedPair(t, polite);
+      const localPort = () =>
+        pair[0].run(() => {
+          const ice = here.connections[0]?.getSenders()[0]?.transport?.iceTransport;
+          return ice?.getSelectedCandidatePair()?.local.port;
+        });
+      const first = await localPort();
+      await pair[0].run("here.connections[0].addIceCandidate = async () => {}");
+      await restartsAlone(pair[0], pair);
+      await waitFor(localPort, { until: (port) => port !== first });
+      await flowBothWays(...pair);
+      assert.deepEqual(await Promise.all(pair.map(connectionStates)), [["stable"], ["stable"]]);
+    });
+
     fullTest(`plays again after ICE has failed in Firefox, with polite ${polite}`, async (t) => {
       const pair = await mixedPair(t, polite);
       // With a wrong password, all connectivity checks of one ICE restart fail.

@@ -1,6 +1,7 @@
 import { violation } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { MediaKind } from "./api.ts";
+import { belowPeerReflexive } from "./candidate-priority.ts";
 import type { Encoding } from "./encoding.ts";
 import { KINDS, type Negotiation } from "./signals.ts";
 import { withStereo } from "./stereo.ts";
@@ -209,8 +210,9 @@ export class Connection {
     const rtc = this.#rtc;
     if (signal.type === "candidate") {
       if (++this.#candidates > MAX_CANDIDATES) return;
+      const candidate = belowPeerReflexive(signal.candidate);
       // All sections are bundled on the first. A browser may refuse one kind of address, and use the others.
-      return rtc.addIceCandidate({ candidate: signal.candidate, sdpMLineIndex: 0 }).catch(() => {});
+      return rtc.addIceCandidate({ candidate, sdpMLineIndex: 0 }).catch(() => {});
     }
     const type = signal.type === "answer" ? "answer" : "offer";
     if (type === "offer" && rtc.signalingState !== "stable") return;
