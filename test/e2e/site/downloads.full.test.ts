@@ -196,7 +196,7 @@ test("Firefox downloads from peers, and finishes a download whose page is left i
   const stage = await openSite(t);
   await openSeeder(t, stage);
   const { page, folder } = await openFirefox(t, stage);
-  await connected(page);
+  await findSeeder(page);
   // On a busy machine the origin may seem too slow, and the browser then downloads the file itself.
   let attempts = 0;
   await waitFor(async () => {
@@ -215,7 +215,7 @@ test("Firefox itself downloads what would outlast the Service Worker", async (t)
   const stage = await openSite(t);
   await openSeeder(t, stage);
   const { page, folder } = await openFirefox(t, stage);
-  await connected(page);
+  await findSeeder(page);
   stage.origin.pace.bytesPerSecond = SIZE_BYTES / 60;
   await clickLink(page, `data-rivulet href="${PATH}" download="named.zip"`);
   assert.equal(await finalState(page), "origin");
