@@ -80,11 +80,11 @@ export class SegmentDeadlines {
     };
     const originMs = (lengthBytes * second) / originRate;
     const waits = isVideo && budgetMs > 0 && this.#waits(segment, { originMs, aloneMs }, now);
-    const inRush = segment.live && {
+    const ifLive = segment.live && {
       partMs: segment.partMs,
       inRush: { ...segmentDeadline(this.#options, origin, earlier), ...waits },
     };
-    return { deadline: { ...deadline, ...waits, ...inRush }, took };
+    return { deadline: { ...deadline, ...waits, ...ifLive }, took };
   }
 
   /** `originMs`: how long a fallback takes. `aloneMs`: how long the segment would take without Rivulet. */

@@ -66,6 +66,7 @@ function isRush(state: EngineState, open: OpenContent): boolean {
  */
 export function withAudienceDeadline(state: EngineState, open: OpenContent, want: Want): Want {
   const { inRush, partMs } = want.deadline;
+  if (!inRush && !partMs) return want;
   const deadline = { ...(inRush && isRush(state, open) ? inRush : want.deadline) };
   if (partMs) {
     const copies = (uploadRate(state.peers.values(), state.now) * partMs) / second / (want.end - want.start);
