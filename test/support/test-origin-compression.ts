@@ -11,10 +11,11 @@ export class CompressedFiles {
   readonly #files = new Map<string, StaticFile>();
 
   /** The file for a client that accepts gzip; uncompressed for a range request, or when compression gains nothing. */
-  async of(file: StaticFile, { headers }: IncomingMessage): Promise<StaticFile> {
+  async of(file: StaticFile, { url, headers }: IncomingMessage): Promise<StaticFile> {
     const takesGzip = String(headers["accept-encoding"] ?? "").includes("gzip");
     if (!takesGzip || headers.range !== undefined || !WORTH_IT.test(file.mediaType)) return file;
-    const key = `${file.etag} ${file.mediaType}`;
+    // An ETag is unique only for one URL: a build writes files of equal size in the same millisecond.
+    const key = `${url} ${file.etag}`;
     let compressed = this.#files.get(key);
     if (!compressed) {
       compressed = await compress(file);

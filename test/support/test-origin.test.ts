@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { renameSync, writeFileSync } from "node:fs";
-import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, symlink, utimes, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -260,4 +260,20 @@ test("texts go out compressed to who takes that, when told so; media and parts n
   } finally {
     await origin.close();
   }
+});
+
+test("two files of one size and date are compressed separately", async () => {
+  await withDirectory(async (root) => {
+    for (const name of ["a", "b"]) {
+      await writeFile(join(root, `${name}.js`), name.repeat(1000));
+      await utimes(join(root, `${name}.js`), 1, 1);
+    }
+    await withOrigin({ root, compress: true }, async ({ url }) => {
+      for (const name of ["a", "b"]) {
+        const response = await fetch(`${url}/${name}.js`);
+        assert.equal(response.headers.get("content-encoding"), "gzip");
+        assert.equal(await response.text(), name.repeat(1000));
+      }
+    });
+  });
 });
