@@ -25,12 +25,17 @@ const PLAYERS: Readonly<Record<PlayerName, string>> = {
 const LOOPS = 7;
 
 /** A site with a packager's folder and no manifest. Returns how to open a page, which names only the signaling server. */
-async function openSite(t: TestContext, folder: string): Promise<(player: PlayerName) => Promise<Viewer>> {
+async function openSite(
+  t: TestContext,
+  folder: string,
+  { isMapped = false } = {},
+): Promise<(player: PlayerName) => Promise<Viewer>> {
   const origin = await startTestOrigin({
-    mounts: { "/assets/": folder, "/sdk/": join(root, "packages/sdk/dist") },
+    mounts: { "/assets/": folder, "/storage/": folder, "/sdk/": join(root, "packages/sdk/dist") },
   });
   const options = { port: 0, manifestStoreBytes: 0, origins: [origin.url], manifestAllowPrivate: true };
-  const server = await startSignalingServer(options, { logger: SILENT_LOGGER });
+  const originMap = isMapped ? [`${origin.url}/assets/=${origin.url}/storage/`] : [];
+  const server = await startSignalingServer({ ...options, originMap }, { logger: SILENT_LOGGER });
   const contexts = new Set<BrowserContext>();
   const chromium = await shareChromium(contexts);
   t.after(async () => {
@@ -75,7 +80,8 @@ async function assertShared(
   [one, other]: readonly [Watching, Watching],
 ) {
   const folder = await packageVideo(t, name, LOOPS);
-  const open = await openSite(t, folder);
+  // Without a mapping, the service pauses a title after five late downloads. At this playback rate a busy moment is enough.
+  const open = await openSite(t, folder, { isMapped: true });
   await assertPlayed(folder, await play(await open(one[0]), one[1], { rate: 16 }));
   const second = await open(other[0]);
   const bytes = await assertPlayed(folder, await play(second, other[1], { rate: 4 }));
@@ -84,7 +90,8 @@ async function assertShared(
   const saved = found.peerBytes + segmentBytes(found).storeBytes;
   const result = `${found.peerBytes} bytes from the peer; ${saved} of ${bytes} not from the origin`;
   t.diagnostic(result);
-  assert.ok(found.peerBytes > bytes / 3 && saved > 0.7 * bytes, [result, ...second.console].join("\n"));
+  const why = [result, JSON.stringify(found), ...second.console];
+  assert.ok(found.peerBytes > bytes / 3 && saved > 0.7 * bytes, why.join("\n"));
 }
 
 for (const player of ["dash", "shaka"] as const) {
