@@ -104,7 +104,8 @@ const startDash: Start = async ({ video, source, hold, timeoutMs, note, onFailur
   });
   player.addResponseInterceptor(async (response) => {
     const { request, ...rest } = response;
-    if (!request.url.endsWith(".m4s")) return response;
+    // After a video segment has failed, dash.js aborts the audio request if that is still in flight.
+    if (!/video-\d+\.m4s$/.test(request.url)) return response;
     note("response interceptor", rest);
     // The error event follows within this task.
     if (response.status !== 200) setTimeout(onFailure);
