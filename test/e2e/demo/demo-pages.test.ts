@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { accountOf } from "#demo/server/origin-account.ts";
+import { deferred } from "#sdk/platform/timers.ts";
 import { DemoPage, type DemoStage, openDemo } from "../../demo/support/demo-stage.ts";
 import { fullTest } from "../../support/full.ts";
 
@@ -13,9 +14,19 @@ after(() => demo.close());
 describe("the demo's video page", () => {
   it("brings a second viewer the video from the first, paused as that is, and the strip says so", async (t) => {
     const first = await demo.open("/video.html");
+    t.after(() => first.context.close());
     await first.complete();
     await first.page.$eval("video", (video) => video.pause());
+    // Segments wait only briefly for a connection, so the machine's speed would decide how many come from the origin.
+    const { origin, folders } = demo.site;
+    const connected = deferred();
+    for (const rendition of ["240p", "360p", "540p"])
+      origin.faults.set(`${folders.video}${rendition}/segment-01.m4s`, { until: connected.promise });
+    t.after(() => origin.faults.clear());
     const second = await demo.open("/video.html");
+    t.after(() => second.context.close());
+    await second.until(() => second.page.evaluate(() => window.rivuletDemoStats?.().peers.length), Boolean);
+    connected.resolve();
     await second.complete();
     const segments = await second.until(
       () => second.segments(),
@@ -27,8 +38,6 @@ describe("the demo's video page", () => {
     const { copies } = accountOf(demo.site.origin.log, demo.site.folders.video);
     assert.ok(copies <= 1.2, `${copies} copies`);
     assert.deepEqual([...first.errors, ...second.errors], []);
-    await first.context.close();
-    await second.context.close();
   });
 
   fullTest("plays the rendition that is chosen, where the strip is pressed", async () => {
