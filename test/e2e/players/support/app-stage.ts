@@ -6,7 +6,7 @@ import { plant } from "#test/support/cli/run-cli.ts";
 import { openStage, type Viewer } from "#test/support/pages/stage.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
-import { exampleOf, watch } from "./cdn-stage.ts";
+import { exampleOf, watch, watchWithPeer } from "./cdn-stage.ts";
 import { longFiles, longPlaylists } from "./long-video.ts";
 
 /** What a visit may download above the same app without Rivulet, gzipped. */
@@ -101,8 +101,8 @@ export async function openAppStage(t: TestContext) {
     /** Lets a viewer load the whole video, and asserts that the CDN sent at most a fifth of it. */
     async assertSaves(viewer: () => Promise<AppViewer>): Promise<AppViewer> {
       cdn.log.reset();
-      const second = await viewer();
-      await watch(second);
+      const hasPeer = async (one: AppViewer) => (await one.connections()).peers > 0;
+      const second = await watchWithPeer({ faults: cdn.faults, folder: "/video/" }, viewer, hasPeer);
       const sent = cdn.log.bytes();
       t.diagnostic(`the CDN sent ${sent} of ${mediaBytes} bytes again`);
       assert.ok(sent <= 0.2 * mediaBytes, `the CDN sent ${sent} of ${mediaBytes} bytes again`);

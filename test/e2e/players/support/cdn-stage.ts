@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Browser } from "puppeteer-core";
+import { deferred } from "#sdk/platform/timers.ts";
 import { openStage, type Stage, type Viewer } from "../../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../../support/pages/visit.ts";
 import { startTestOrigin, type TestOrigin } from "../../../support/test-origin.ts";
@@ -116,13 +117,32 @@ export async function assertShared(
   const wholeBytes = stage.sentBytes();
   await waitForStats(first, ({ originBytes }) => originBytes >= 0.8 * wholeBytes);
   stage.origin.log.reset();
-  const second = await visit();
-  await watch(second);
+  const second = await watchWithPeer({ faults: stage.origin.faults, folder: "/assets/" }, visit, ({ page }) =>
+    page.evaluate("window.Rivulet?.current?.stats.peers.length"),
+  );
   const [{ peerBytes }, sentBytes] = [await stats(second), stage.sentBytes()];
   t.diagnostic(`of ${wholeBytes} bytes, ${peerBytes} came from the peer and ${sentBytes} from the CDN`);
   assert.ok(peerBytes >= 0.8 * wholeBytes, `${peerBytes} of ${wholeBytes} bytes came from the peer`);
   assert.ok(sentBytes <= 0.2 * wholeBytes, `the CDN sent ${sentBytes} of ${wholeBytes} bytes again`);
   return [first, second];
+}
+
+/**
+ * Lets a new viewer load the whole video. The CDN holds the second segments until the viewer has a peer: segments wait
+ * only briefly for a connection, so the machine's speed would otherwise decide how many come from the CDN.
+ */
+export async function watchWithPeer<One extends Viewer>(
+  cdn: { readonly faults: TestOrigin["faults"]; readonly folder: string },
+  visit: () => Promise<One>,
+  hasPeer: (viewer: One) => Promise<unknown>,
+): Promise<One> {
+  const connected = deferred();
+  for (const track of ["video", "audio"])
+    cdn.faults.set(`${cdn.folder}${track}-2.m4s`, { until: connected.promise });
+  const viewer = await visit();
+  const connecting = waitFor(() => hasPeer(viewer), { seconds: 30, otherwise: "No peer" });
+  await Promise.all([connecting.finally(() => connected.resolve()), watch(viewer)]);
+  return viewer;
 }
 
 /** What Rivulet has logged, and what the page was kept from loading. */
