@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import { chainOrigin } from "#test/support/client/chain-origin.ts";
-import { deferred, sha256 } from "#test/support/client/sample.ts";
+import { sha256 } from "#test/support/client/sample.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { besideEngine } from "#test/support/pages/beside-engine.ts";
 import { blankPage, openStage, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, waitForStats } from "#test/support/pages/visit.ts";
@@ -54,8 +55,7 @@ async function mixedSwarm(t: TestContext, { isLive }: { isLive: boolean }) {
     `${WIRETAP}<script`,
   );
   // A chain that starts late greets every connected peer, so the engine has to hold its frames back.
-  const connected = deferred();
-  stage.origin.faults.set("/sdk/rivulet-chain.js", { until: connected.promise });
+  const release = holdResponses(stage.origin, "/sdk/rivulet-chain.js");
   const viewers: Viewer[] = [];
   for (const build of ["sdk", "released", "sdk"]) {
     files.set(`/${build}.html`, Buffer.from(html.replace("/sdk/", `/${build}/`)));
@@ -64,7 +64,7 @@ async function mixedSwarm(t: TestContext, { isLive }: { isLive: boolean }) {
     await waitForStats(viewer, ({ tracker, peers }) => tracker === "up" && peers.length === viewers.length);
     viewers.push(viewer);
   }
-  connected.resolve();
+  release();
   const [first, released, last] = viewers as [Viewer, Viewer, Viewer];
   const assertPeaceful = async () => {
     await waitForStats(

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { accountOf } from "#demo/server/origin-account.ts";
-import { deferred } from "#sdk/platform/timers.ts";
 import { DemoPage, type DemoStage, openDemo } from "../../demo/support/demo-stage.ts";
 import { fullTest } from "../../support/full.ts";
+import { holdResponses } from "../../support/hold-responses.ts";
 
 let demo: DemoStage;
 before(async () => {
@@ -19,14 +19,13 @@ describe("the demo's video page", () => {
     await first.page.$eval("video", (video) => video.pause());
     // Segments wait only briefly for a connection, so the machine's speed would decide how many come from the origin.
     const { origin, folders } = demo.site;
-    const connected = deferred();
-    for (const rendition of ["240p", "360p", "540p"])
-      origin.faults.set(`${folders.video}${rendition}/segment-01.m4s`, { until: connected.promise });
+    const paths = ["240p", "360p", "540p"].map((rendition) => `${folders.video}${rendition}/segment-01.m4s`);
+    const release = holdResponses(origin, ...paths);
     t.after(() => origin.faults.clear());
     const second = await demo.open("/video.html");
     t.after(() => second.context.close());
     await second.until(() => second.page.evaluate(() => window.rivuletDemoStats?.().peers.length), Boolean);
-    connected.resolve();
+    release();
     await second.complete();
     const segments = await second.until(
       () => second.segments(),

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
-import { deferred } from "#sdk/platform/timers.ts";
 import { launchFirefox } from "../../support/firefox.ts";
+import { holdResponses } from "../../support/hold-responses.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
@@ -102,12 +102,11 @@ test("the next page's peers continue a download", async (t) => {
 
 test("a page that is left before the origin responds leaves its download to the browser", async (t) => {
   const stage = await openSite(t);
-  const responded = deferred();
-  stage.origin.faults.set(PATH, { until: responded.promise });
+  const release = holdResponses(stage.origin, PATH);
   const { page, folder } = await openDownloader(t, stage);
   await clickLink(page, MARKED);
   await page.goto(`${stage.origin.url}/blank.html`);
-  responded.resolve();
+  release();
   assert.equal(await folder.saved(NAME), stage.hash);
   assert.deepEqual(await folder.names(), [NAME]);
 });

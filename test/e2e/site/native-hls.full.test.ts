@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, it } from "node:test";
-import { deferred } from "../../support/client/sample.ts";
+import { holdResponses } from "../../support/hold-responses.ts";
 import type { TestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { startHlsChannel } from "../players/support/hls-live-channel.ts";
@@ -136,11 +136,10 @@ describe("Chromium's own HLS player under the Service Worker", () => {
     const { url } = await stage.publish(stage.cdn);
     const manifest = url("named.json");
     await (await secondViewer(stage.cdn, stage.page({ manifest }), url("master.m3u8"))).page.close();
-    const gate = deferred();
-    stage.site.faults.set("/rivulet-sw.js", { until: gate.promise });
+    const release = holdResponses(stage.site, "/rivulet-sw.js");
     const late = await stage.open(stage.page({ manifest, element: `autoplay src="${url("master.m3u8")}"` }));
     await late.reaches(1);
-    gate.resolve();
+    release();
     await loadsAll(late);
     assert.ok((await late.stats()).peerBytes > 0);
     await late.seek(0);

@@ -5,6 +5,7 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { deferred, PIECE_BYTES, settled } from "../../support/client/sample.ts";
 import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { holdResponses } from "../../support/hold-responses.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 test("destroy amid a body errors it, ends what runs, and leaves the page its own fetch", async (t) => {
@@ -60,14 +61,13 @@ test("destroy while it starts: ready rejects, nothing stays open, and no event f
   await closed.promise;
   assert.deepEqual(network.peers, []);
   assert.deepEqual(visitor.events, before);
-  const released = deferred();
-  origin.faults.set("/rivulet.json", { until: released.promise });
+  const release = holdResponses(origin, "/rivulet.json");
   origin.log.reset();
   const failing = visit();
   origin.files.delete("/rivulet.json");
   await waitFor(() => origin.log.requests("/rivulet.json").length > 0);
   await failing.rivulet.destroy();
-  released.resolve();
+  release();
   await assert.rejects(failing.rivulet.ready, RivuletError);
   assert.deepEqual(failing.events, []);
   assert.equal(failing.rivulet.state, "destroyed");

@@ -6,9 +6,10 @@ import { MAX_MANIFESTS } from "#sdk/client/manifest/manifests.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { type ManifestPart, partPath } from "#sdk/content/manifest-parts.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
-import { bytesOf, deferred, manifestOf, PIECE_BYTES, sha256 } from "#test/support/client/sample.ts";
+import { bytesOf, manifestOf, PIECE_BYTES, sha256 } from "#test/support/client/sample.ts";
 import { bytesIn, openSite, VIDEO } from "#test/support/client/site.ts";
 import { fullTest } from "#test/support/full.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 const PATIENT = { options: { patienceMs: 60_000 } };
@@ -106,11 +107,10 @@ fullTest(
 test("a manifest that is removed while it loads is never used", async (t) => {
   const { origin, visit } = await catalogue(t, 1);
   const { rivulet } = visit();
-  const released = deferred();
-  origin.faults.set("/0/rivulet.json", { until: released.promise });
+  const release = holdResponses(origin, "/0/rivulet.json");
   const adding = rivulet.addManifest("/0/rivulet.json");
   await rivulet.removeManifest("/0/rivulet.json");
-  released.resolve();
+  release();
   await adding;
   assert.equal(rivulet.lists("/0/clip.bin"), false);
 });
@@ -118,9 +118,8 @@ test("a manifest that is removed while it loads is never used", async (t) => {
 test("requests share one wait for a manifest that stalls", async (t) => {
   const { origin, visit } = await catalogue(t, 1);
   const { rivulet } = visit({ options: { patienceMs: 0 } });
-  const released = deferred();
-  t.after(() => released.resolve());
-  origin.faults.set("/0/rivulet.json", { until: released.promise });
+  const release = holdResponses(origin, "/0/rivulet.json");
+  t.after(() => release());
   await rivulet.ready;
   rivulet.addManifest("/0/rivulet.json").catch(Boolean);
   await rivulet.lookUp("/other.txt");

@@ -5,10 +5,10 @@ import { base36 } from "multiformats/bases/base36";
 import { base58btc } from "multiformats/bases/base58";
 import { CID } from "multiformats/cid";
 import { RivuletError } from "#sdk/base/errors.ts";
-import { deferred } from "#sdk/platform/timers.ts";
 import { runCli } from "#test/support/cli/run-cli.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { bytesIn, openSite, type Site, VIDEO } from "#test/support/client/site.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import {
   CHUNK_BYTES,
   type Imported,
@@ -178,11 +178,10 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
     const links = [await leafAt(0), inner].map((to) => ({ to, ...sizes }));
     const { root, gateway, visit } = await stageOf(t, dag.at(dag.node(FILE, links, { form: "v0" })));
     const slow = await gateway();
-    const begun = deferred();
-    slow.faults.set(`/ipfs/${inner}`, { until: begun.promise });
+    const release = holdResponses(slow, `/ipfs/${inner}`);
     const { rivulet, of } = visit([slow]);
     const response = await rivulet.fetch(root);
-    begun.resolve();
+    release();
     assert.deepEqual([await bytesIn(response), await bytesIn(await rivulet.fetch(root))], [film, film]);
     assert.deepEqual(
       of("problem").map(({ code }) => code),

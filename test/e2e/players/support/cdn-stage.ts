@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Browser } from "puppeteer-core";
-import { deferred } from "#sdk/platform/timers.ts";
+import { holdResponses } from "../../../support/hold-responses.ts";
 import { openStage, type Stage, type Viewer } from "../../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../../support/pages/visit.ts";
 import { startTestOrigin, type TestOrigin } from "../../../support/test-origin.ts";
@@ -136,12 +136,10 @@ export async function watchWithPeer<One extends Viewer>(
   visit: () => Promise<One>,
   hasPeer: (viewer: One) => Promise<unknown>,
 ): Promise<One> {
-  const connected = deferred();
-  for (const track of ["video", "audio"])
-    cdn.faults.set(`${cdn.folder}${track}-2.m4s`, { until: connected.promise });
+  const release = holdResponses(cdn, `${cdn.folder}video-2.m4s`, `${cdn.folder}audio-2.m4s`);
   const viewer = await visit();
   const connecting = waitFor(() => hasPeer(viewer), { seconds: 30, otherwise: "No peer" });
-  await Promise.all([connecting.finally(() => connected.resolve()), watch(viewer)]);
+  await Promise.all([connecting.finally(release), watch(viewer)]);
   return viewer;
 }
 

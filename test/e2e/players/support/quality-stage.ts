@@ -3,8 +3,8 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Page } from "puppeteer-core";
 import type { QualityStats } from "#sdk/entries/index.ts";
-import { deferred } from "#sdk/platform/timers.ts";
 import { root } from "../../../../scripts/root.mjs";
+import { holdResponses } from "../../../support/hold-responses.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 import { type CdnStage, openCdnStage } from "./cdn-stage.ts";
 import { longFiles, longPlaylists } from "./long-video.ts";
@@ -34,9 +34,7 @@ export function openQualityStage(t: TestContext): Promise<CdnStage> {
 
 /** The origin responds for this file only after the returned function is called. */
 export function hold({ origin }: CdnStage, name: string): () => void {
-  const { promise, resolve } = deferred();
-  origin.faults.set(`/assets/${name}`, { until: promise });
-  return resolve;
+  return holdResponses(origin, `/assets/${name}`);
 }
 
 export interface Reading extends QualityStats {
