@@ -1,7 +1,7 @@
 // The test files that Node runs: found, compiled, and put together into as few processes as they can share.
 //
 // Compiled tests start in a fraction of the time, and most of them need no process of their own. What a test needs is found
-// in its file and in what that imports: calls of `program(…)`, and own-process.ts, and test/support's package lists.
+// in its file and in what that imports: calls of `program(…)`, uses of the build, own-process.ts, and test/support's package lists.
 import {
   existsSync,
   mkdirSync,
@@ -15,6 +15,7 @@ import { join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { root } from "../root.mjs";
 import { SetupError } from "../setup/download.mjs";
+import { usesBuild } from "./build-use.mjs";
 
 /**
  * Test files below test/ whose path contains one of the patterns, or all of them; `/`-separated, from the root.
@@ -42,7 +43,7 @@ const toPath = (file) => file.replaceAll("\\", "/");
 
 /**
  * Compiles test files into a folder.
- * @returns {Promise<{file: string, needs: Set<string>, isAlone: boolean}[]>} `needs`: names of scripts/setup/programs.mjs, and of folders with others' packages.
+ * @returns {Promise<{file: string, needs: Set<string>, needsBuild: boolean, isAlone: boolean}[]>} `needs`: names of scripts/setup/programs.mjs, and of folders with others' packages.
  */
 export async function compileTests(files, outdir) {
   const { build } = await import("esbuild");
@@ -93,25 +94,28 @@ function needsOf(file, inputs) {
   const found = new Set([file]);
   for (const one of found)
     for (const { path } of inputs[one]?.imports ?? []) if (inputs[path]) found.add(path);
-  const needs = new Set([...found].flatMap(programsOf));
+  const own = [...found].map(ownNeedsOf);
+  const needs = new Set(own.flatMap(({ programs }) => programs));
   if (found.has("test/support/third-party/packages.ts")) needs.add("third-party");
   if (found.has("test/support/older/versions.ts")) needs.add("older");
   if (found.has("test/support/embedded-players/packages.ts")) needs.add("embedded-players");
-  return { needs, isAlone: found.has("test/support/own-process.ts") };
+  return {
+    needs,
+    needsBuild: own.some(({ build }) => build),
+    isAlone: found.has("test/support/own-process.ts"),
+  };
 }
 
-const programs = new Map();
+const ownNeeds = new Map();
 
-/** The programs that a file asks for itself. */
-function programsOf(file) {
-  if (!programs.has(file)) {
+/** What a file asks for itself. */
+function ownNeedsOf(file) {
+  if (!ownNeeds.has(file)) {
     const text = readFileSync(join(root, file), "utf8");
-    programs.set(
-      file,
-      Array.from(text.matchAll(/\bprogram\("([\w-]+)"\)/g), ([, name]) => name),
-    );
+    const programs = Array.from(text.matchAll(/\bprogram\("([\w-]+)"\)/g), ([, name]) => name);
+    ownNeeds.set(file, { programs, build: usesBuild(file, text) });
   }
-  return programs.get(file);
+  return ownNeeds.get(file);
 }
 
 /**

@@ -1,4 +1,4 @@
-// npm test [-- [--full] [--only STAGE] [--verbose] [PATH…]]: all checks and tests. The last line is `N passed, N failed`.
+// npm test [-- [--full] [--only STAGE] [--verbose] [--watch] [PATH…]]: all checks and tests. The last line is `N passed, N failed`.
 import { chmodSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,19 +9,25 @@ import { endAll, runChild } from "./child.mjs";
 import { compileTests, findTests } from "./files.mjs";
 import { PART_NAMES, partOf } from "./parts.mjs";
 import { isBrowserTest, STAGES } from "./stages.mjs";
+import { watchTests } from "./watch.mjs";
 
 const USAGE = `Usage: npm test [-- [OPTION…] [PATH…]]
 
 Without a PATH all stages run. A PATH selects the tests of a file or folder, or those whose path contains it.
+The packages are then built only if one of those tests uses the build.
 
   --full        also the long scenarios: many seeds, large simulations and files, every player format,
                 older versions of players and clients, the deployment recipes, and the install stage
   --part NAME   a part of --full: ${PART_NAMES.join(", ")}
   --only STAGE  one of ${STAGES.map(({ name }) => name).join(", ")}; may be repeated
   --verbose     print each test with its duration and output
+  --watch       run again whenever a source or a test changes
 
 The exit code is 0 when all passed, 1 when something failed, 2 for invalid arguments, and 3 when some tests did not run
 because a program that they need is missing.`;
+
+const request = readArguments(process.argv.slice(2));
+if (request.watch) await watchTests(process.argv.slice(2).filter((argument) => argument !== "--watch"));
 
 const startedAt = performance.now();
 const totals = { passed: 0, failed: 0, notRun: 0 };
@@ -42,7 +48,6 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
   });
 }
 
-const request = readArguments(process.argv.slice(2));
 try {
   ensureInstalled();
   await runAll();
@@ -62,9 +67,9 @@ async function runAll() {
   );
   if (!isWhole && files.length === 0)
     throw new SetupError(`No test file's path contains "${request.paths}".`);
-  // Whole pages and command lines are tested as they are shipped.
-  if (!isWhole || !stages.some(({ name }) => name === "build")) ensureBuilt();
   const tests = await prepare(files);
+  const hasBuildStage = isWhole && stages.some(({ name }) => name === "build");
+  if (!hasBuildStage && tests.some(({ needsBuild }) => needsBuild)) ensureBuilt();
   if (isWhole) await runStages(stages.filter(({ takes }) => !takes));
   const testing = stages.filter(({ takes }) => takes);
   if (request.full) await runParts(testing, tests);
@@ -179,10 +184,11 @@ function seconds(since) {
 }
 
 function readArguments(args) {
-  const found = { full: false, only: [], paths: [], verbose: false };
+  const found = { full: false, only: [], paths: [], verbose: false, watch: false };
   const names = STAGES.map((stage) => stage.name);
   for (let i = 0; i < args.length; i++) {
     if (args[i] === "--verbose") found.verbose = true;
+    else if (args[i] === "--watch") found.watch = true;
     else if (args[i] === "--full") found.full = true;
     else if (args[i] === "--help") finish(USAGE, 0);
     else if (args[i] === "--part") {
