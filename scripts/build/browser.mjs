@@ -1,5 +1,4 @@
 // Bundles Rivulet for browsers.
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { transform } from "@swc/core";
 import { build } from "esbuild";
@@ -20,73 +19,6 @@ const simplePeerStandIns = {
         ? { path: join(root, "packages/sdk/src/platform/webrtc/stand-ins", `${path}.cts`) }
         : undefined,
     ),
-};
-
-/**
- * Media tracks and their renegotiation, Node's stream interface, ICE without trickling, and the polling of stats that
- * platform/webrtc/simple-peer.ts replaces.
- */
-const NOT_FOR_DATA = [
-  ...["addTransceiver", "addStream", "addTrack", "replaceTrack", "removeTrack", "removeStream"],
-  ...["_requestMissingTransceivers", "_onTrack", "_write", "_onFinish", "getStats", "_maybeReady"],
-  ...["_onSignalingStateChange", "_onInterval", "_onChannelBufferedAmountLow", "_startIceCompleteTimeout"],
-  ...["_onChannelOpen", "address", "_debug"],
-];
-/** Assignments to fields that only those methods read. */
-const UNUSED_FIELDS =
-  /^ +this\.((remote|local)(Address|Family|Port)|_remote(Tracks|Streams)|_senderMap|_sendersAwaitingStable|_isReactNativeWebrtc|iceCompleteTimeout|_iceCompleteTimer|_chunk|_cb|_id|streams|allowHalfTrickle|_(pc|channel)Ready|_interval|_onFinishBound|_queuedNegotiation) = .*$/gm;
-
-/**
- * Blocks that never run, or do nothing. The stand-in always has WebRTC, and platform/webrtc/signal.ts lets only descriptions and
- * candidates through. There are no streams, candidates always trickle, and platform/webrtc/simple-peer.ts clears the timer.
- */
-const DEAD_BLOCKS = [
-  /^ {4}if \(!this\._wrtc\) \{.*?^ {4}\}$/gms,
-  /^ {4}if \((data\.renegotiate|data\.transceiverRequest) && this\.initiator\) \{.*?^ {4}\}$/gms,
-  /^ {4}if \(this\.streams\) \{.*?^ {4}\}$/gms,
-  /^ +if \(!this\.trickle && !this\.allowHalfTrickle\) .*$/gm,
-  /^ {4}this\._pc\.on(track|signalingstatechange) = .*?=> \{.*?^ {4}\}$/gms,
-  /^ {4}this\._onFinishBound = \(\) => \{.*?this\._onFinishBound\)$/gms,
-  /^ {4}if \(typeof data === 'string'\) \{.*?^ {4}\}$/gms,
-  /^ {4}if \(!data\.sdp && !data\.candidate.*?^ {4}\}$/gms,
-  /^ {2}get (bufferSize|connected) \(\) \{.*?^ {2}\}$/gms,
-  /^ {4}this\._channel\.onbufferedamountlow = .*?^ {4}\}$/gms,
-  /^ +if \(this\._onFinishBound\) .*$|^ +clearInterval\(this\._(closingI|i)nterval\)$/gm,
-  /^ +if \(!this\._(readable|writable)State\.\w+\) .*$/gm,
-  /^ {4}this\._debug\($.*?^ {4}\)$/gms,
-  /^ {4}this\._closingInterval = setInterval\(.*?CHANNEL_CLOSING_TIMEOUT\)$/gms,
-];
-
-/** Empties or removes the methods of simple-peer that a data channel never needs. A minifier keeps all methods of a class. */
-export const simplePeerForData = {
-  name: "simple-peer-for-data",
-  setup: (bundler) =>
-    bundler.onLoad({ filter: /simple-peer[\\/]index\.js$/ }, async ({ path }) => {
-      let contents = await readFile(path, "utf8");
-      for (const name of NOT_FOR_DATA) {
-        const method = new RegExp(`^  ${name} \\(.*?^  }$`, "ms");
-        if (!method.test(contents))
-          throw new Error(`simple-peer has no method ${name}: update NOT_FOR_DATA.`);
-        contents = contents.replace(method, (found) => `  ${name} () {${found.replace(/[^\n]/g, "")}}`);
-      }
-      for (const block of DEAD_BLOCKS) {
-        if (!contents.match(block)) throw new Error(`simple-peer has no ${block}: update DEAD_BLOCKS.`);
-        contents = contents.replace(block, (found) => found.replace(/[^\n]/g, ""));
-      }
-      // The stand-in of err-code ignores the code.
-      contents = contents.replace(/errCode\((.*), 'ERR_\w+'\)/g, "($1)");
-      // Its default is two public STUN servers, which Rivulet never uses.
-      contents = contents.replace(
-        /^Peer\.config = \{.*?^\}/ms,
-        (found) => `Peer.config = {${found.replace(/[^\n]/g, "")}}`,
-      );
-      // Its `debug` is a stand-in that prints nothing.
-      contents = contents.replace(/^ +this\._debug\(.*\)$/gm, "").replace(UNUSED_FIELDS, "");
-      for (const name of NOT_FOR_DATA)
-        if (!contents.includes(`this.${name}(`))
-          contents = contents.replace(new RegExp(`^  ${name} \\(\\) \\{(\\n*)\\}`, "m"), "$1");
-      return { contents };
-    }),
 };
 
 /** What every bundle for browsers shares; spread it into esbuild's options. */
@@ -116,16 +48,15 @@ const COMPILE_HINT = "//# allFunctionsCalledOnLoad\n";
 /**
  * Bundles one of the scripts that many pages load, as small as the tools make it: swc inlines what is used once, which
  * esbuild does not. That takes 5 % off the engine's script, compressed.
- * @param {{ name: string, entry: string, format: "iife" | "esm", define?: Record<string, string>, plugins?: object[], isEager?: boolean }} options
+ * @param {{ name: string, entry: string, format: "iife" | "esm", define?: Record<string, string>, isEager?: boolean }} options
  * `define`: constants of the source, as JavaScript. `isEager`: see `COMPILE_HINT`.
  * @returns {Promise<{ code: string, map: string }>}
  */
-export async function bundleSmall({ name, entry, format, define = {}, plugins = [], isEager = false }) {
+export async function bundleSmall({ name, entry, format, define = {}, isEager = false }) {
   const browser = browserOptions();
   const { outputFiles } = await build({
     ...browser,
     define: { ...browser.define, ...define },
-    plugins: [...browser.plugins, ...plugins],
     entryPoints: [entry],
     outfile: name,
     format,

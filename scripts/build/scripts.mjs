@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { root } from "../root.mjs";
-import { bundleSmall, simplePeerForData } from "./browser.mjs";
+import { bundleSmall } from "./browser.mjs";
 
 const SDK = "packages/sdk/src";
 
@@ -69,7 +69,6 @@ const modules = (entries) =>
     name: `rivulet-${name}.js`,
     entry: `${SDK}/${entry}`,
     format: "esm",
-    plugins: /^(core|viewer|engine)/.test(name) ? [simplePeerForData] : [],
   }));
 const classic = (entries) =>
   Object.entries(entries).map(([name, entry]) => ({ name: `${name}.js`, entry, format: "iife" }));

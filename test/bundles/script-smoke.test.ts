@@ -15,8 +15,7 @@ import { root } from "../../scripts/root.mjs";
 import { waitFor } from "../support/wait-for.ts";
 
 /*
- * The very scripts that are shipped, as `npm run build` made them, in a real browser: names shortened too far, or a cut too
- * deep, show here.
+ * The very scripts that are shipped, as `npm run build` made them, in a real browser: names shortened too far show here.
  */
 
 type PageWindow = {
@@ -41,6 +40,15 @@ const PICTURE = `<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"><!
 /** So slow that a peer has its say, however long its connection takes on a busy machine. */
 const SLOW_BYTES_PER_SECOND = 40_000;
 
+/** Notes each connection's ICE servers, and keeps the browser from contacting them. */
+const NOTE_ICE_SERVERS = `iceServers = [];
+  RTCPeerConnection = class extends RTCPeerConnection {
+    constructor(config) {
+      super({ ...config, iceServers: [] });
+      iceServers.push(config?.iceServers ?? []);
+    }
+  };`;
+
 const pictures = new Pace(0, undefined);
 let folder: string;
 let origin: TestOrigin;
@@ -55,6 +63,7 @@ before(async () => {
   const page = (attributes: string) => `<!doctype html><link rel="icon" href="data:,">
     <script src="/rivulet.js" data-signal="${signaling.url}" data-manifest="/media/manifest.json" data-patience-ms="60000" ${attributes}></script>
     <script>pieces = []; Rivulet.current.on("piece", (event) => pieces.push(event));</script>
+    <script>${NOTE_ICE_SERVERS}</script>
     <img data-rivulet="/media/picture.svg">`;
   const file = (content: string) => new TextEncoder().encode(content);
   origin = await startTestOrigin({
@@ -106,6 +115,8 @@ test("the script serves marked elements, from the origin and then from a peer", 
   const [piece] = await second.page.evaluate(() => (window as unknown as PageWindow).pieces);
   assert.deepEqual(Object.keys(piece ?? {}).sort(), ["bytes", "path", "source"]);
   assert.deepEqual(problems, []);
+  const iceServers = await second.page.evaluate("iceServers.length > 0 && iceServers.flat()");
+  assert.deepEqual(iceServers, [], "simple-peer's default STUN servers are not used");
 
   const members = await second.page.evaluate(async () => {
     const { current } = (window as unknown as PageWindow).Rivulet;

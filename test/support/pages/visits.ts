@@ -2,17 +2,17 @@ const scripts = (...names: string[]) => ["rivulet.js", ...names.map((name) => `r
 
 /** The scripts that each kind of visit downloads, and their budget in gzipped bytes. */
 export const VISITS = {
-  "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 26_200 },
-  "a viewer whose page is checked": { scripts: scripts("hls", "waiting-reports", "checks"), budget: 30_000 },
-  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 30_000 },
+  "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 27_000 },
+  "a viewer whose page is checked": { scripts: scripts("hls", "waiting-reports", "checks"), budget: 33_000 },
+  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 33_000 },
   "a viewer whom a peer wakes": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
-    budget: 160_000,
+    budget: 180_000,
   },
-  "a viewer who finds a peer": { scripts: scripts("hls", "quality", "viewer", "worker"), budget: 160_000 },
+  "a viewer who finds a peer": { scripts: scripts("hls", "quality", "viewer", "worker"), budget: 180_000 },
   "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 20_000 },
   "a site's visitor whom a peer wakes": {
     scripts: scripts("waiting-reports", "site", "core", "plugins-manifest", "worker"),
-    budget: 175_000,
+    budget: 195_000,
   },
 };

@@ -3,7 +3,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { channelOf, connectionOf, type PeerLink } from "./peer-connection.ts";
 
 /*
- * Creates simple-peer instances. In browsers stand-ins/ replaces its dependencies, and the engine's scripts omit its media code.
+ * Creates simple-peer instances. In browsers stand-ins/ replaces its dependencies.
  * Where its defaults cost time or print warnings, this file adjusts its options, its RTCPeerConnection or its channel.
  */
 
