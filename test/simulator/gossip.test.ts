@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
-import { rosterOf } from "#sdk/engine/queries.ts";
 import { fullTest, isFull } from "#test/support/full.ts";
 import { crowd, DOWNLOAD, link, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
@@ -119,7 +118,7 @@ fullTest("all peers of a swarm agree on the origin fetchers", (context) => {
   const world = new World({ seed: 5 });
   crowd(world, VIDEO, { count: 60, withinMs: 4 * second, deadline: LATE_DEADLINE });
   world.run(14 * second);
-  const lists = world.hosts.map((host) => rosterOf(host.engine, VIDEO.content, world.queue.now));
+  const lists = world.hosts.map((host) => host.engine.rosterOf(VIDEO.content, world.queue.now));
   const shared = lists.flatMap((list) =>
     lists.map((other) => list.filter((peer) => other.includes(peer)).length),
   );

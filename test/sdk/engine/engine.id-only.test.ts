@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Geometry } from "#sdk/content/geometry.ts";
-import { pieceCountOf } from "#sdk/engine/queries.ts";
 import { ALL, CHUNK, CONTENT, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
 
 const A = peerNo(1);
@@ -32,7 +31,7 @@ test("once an id-only content gets its geometry, it is opened with connected pee
   assert.deepEqual(of(known, "leave"), []);
   const [request] = sent(stage.want({ end: CHUNK }), "request", A);
   assert.equal(request?.offset, 0);
-  assert.equal(pieceCountOf(stage.engine, A, CONTENT.content), 20);
+  assert.equal(stage.engine.pieceCountOf(A, CONTENT.content), 20);
   assert.equal(stage.engine.copies(CONTENT.content, 7), 1);
 });
 

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
-import { pieceCountOf } from "#sdk/engine/queries.ts";
 import { MAX_PRIVATE_RESOURCES } from "#sdk/engine/transfer/transfer.ts";
 import { CAN_EXPECT_FILES } from "#sdk/protocol/capabilities.ts";
 import { encodeFrame } from "#sdk/protocol/frame.ts";
@@ -150,7 +149,7 @@ fullTest("all pieces of a peer that is 900 segments ahead are known when we get 
     one.input({ type: "found", content: first.content, piece });
   talk();
   other.learns(second, ...film);
-  assert.equal(pieceCountOf(other.engine, one.id, second.content), 900 * 24);
+  assert.equal(other.engine.pieceCountOf(one.id, second.content), 900 * 24);
   assert.equal(other.copies(second, film[899] as Resource), 1);
 });
 
@@ -170,7 +169,7 @@ fullTest("sharing continues over more segments than a file list holds, in a wind
   for (const { geometry } of [first, second])
     assert.equal(geometry.indices.end - geometry.indices.first, MAX_PRIVATE_RESOURCES);
   assert.ok((one.engine.have(first.content)?.length ?? 0) < MAX_PRIVATE_RESOURCES + 8);
-  assert.ok(pieceCountOf(other.engine, one.id, second.content) < MAX_PRIVATE_RESOURCES + 8);
+  assert.ok(other.engine.pieceCountOf(one.id, second.content) < MAX_PRIVATE_RESOURCES + 8);
 });
 
 test("a wanted resource is not evicted, and a want for an evicted one fails", () => {

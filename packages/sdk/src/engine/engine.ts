@@ -50,17 +50,16 @@ import { type EngineParts, type EngineState, initialState, send } from "./state.
  * `handlers/frames.ts` dispatches frames. Then `schedule.ts` runs all work that is due, and sets the next wake-up.
  */
 export class Engine {
-  /** Only `queries.ts` reads it from outside. */
-  readonly state: EngineState;
+  readonly #state: EngineState;
   #wakeAt = Number.POSITIVE_INFINITY;
 
   constructor(parts: EngineParts) {
-    this.state = initialState(parts);
+    this.#state = initialState(parts);
   }
 
   /** Handles one input, and returns the effects to perform, in order. `now` is monotonic, in ms from any epoch. */
   step(input: Input, now: number): Effect[] {
-    const state = this.state;
+    const state = this.#state;
     state.now = Math.max(now, state.now);
     this.#handle(input);
     this.#wakeAt = runDueWork(state, isRoutine(input));
@@ -73,7 +72,7 @@ export class Engine {
   }
 
   #handle(input: Input): void {
-    const state = this.state;
+    const state = this.#state;
     switch (input.type) {
       case "tick":
         return;
@@ -170,7 +169,7 @@ export class Engine {
 
   /** The connected peers. */
   peers(now: number): PeerReport[] {
-    return Array.from(this.state.peers.values(), (peer) => ({
+    return Array.from(this.#state.peers.values(), (peer) => ({
       peer: peer.id,
       downloadedBytes: peer.pipeline.wireMeter.total,
       uploadedBytes: peer.sent.total,
@@ -181,12 +180,27 @@ export class Engine {
 
   /** Our pieces of a content; undefined if it was not added. */
   have(content: ContentId): Bitfield | undefined {
-    return this.state.contents.get(content)?.transfer.pieces.have;
+    return this.#state.contents.get(content)?.transfer.pieces.have;
   }
 
   /** How many connected peers have a piece. */
   copies(content: ContentId, piece: number): number {
-    return this.state.contents.get(content)?.transfer.availability.of(piece) ?? 0;
+    return this.#state.contents.get(content)?.transfer.availability.of(piece) ?? 0;
+  }
+
+  /** How many pieces of a content a connected peer has, as far as we know. */
+  pieceCountOf(peer: PeerId, content: ContentId): number {
+    return this.#state.peers.get(peer)?.remote(content)?.have.count ?? 0;
+  }
+
+  /** Whether a connected peer lacks a piece and wants it. */
+  isWantedByPeer(content: ContentId, piece: number): boolean {
+    return [...this.#state.peers.values()].some((peer) => peer.wants(content, piece));
+  }
+
+  /** The known origin fetchers of a content, highest rank first. */
+  rosterOf(content: ContentId, now: number): readonly PeerId[] {
+    return this.#state.contents.get(content)?.fetchers?.members(now) ?? [];
   }
 
   /**
@@ -194,7 +208,7 @@ export class Engine {
    * discovery has no result yet.
    */
   hasPeers(content: ContentId, now: number): boolean | undefined {
-    const state = this.state;
+    const state = this.#state;
     state.now = Math.max(now, state.now);
     const { transfer, meetingSwarms = [] } = state.contents.get(content) ?? {};
     for (const peer of state.peers.values())

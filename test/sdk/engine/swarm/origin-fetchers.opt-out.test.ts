@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import { rosterOf } from "#sdk/engine/queries.ts";
 import { simContent } from "#test/simulator/sim-content.ts";
 import { ALL, CHUNK, CONTENT, peerNo, Stage, sent } from "../../../support/engine/stage.ts";
 
@@ -24,7 +23,7 @@ function enlisted(options: ConstructorParameters<typeof Stage>[0], have: readonl
   stage.want({}, { firstByteMs: 60_000 });
   for (const peer of [1, 2, 3]) stage.meet(peerNo(peer), { have, wants: true, serves: false });
   outlast(stage);
-  return rosterOf(stage.engine, content, stage.now).includes(peerNo(500));
+  return stage.engine.rosterOf(content, stage.now).includes(peerNo(500));
 }
 
 test("a peer opts out of the origin fetchers when the others need pieces beyond its window", () => {
@@ -53,7 +52,7 @@ test("no peer is behind when all windows end at the same piece: they wait for on
       stage.receives(peerNo(peer), { type: "interested", handle: 1, request: 0, now: 1, runs });
     }
     outlast(stage);
-    return rosterOf(stage.engine, big.content, stage.now).includes(peerNo(500));
+    return stage.engine.rosterOf(big.content, stage.now).includes(peerNo(500));
   };
   assert.equal(fit(32), true);
   assert.equal(fit(48), false, "their windows extend further");
@@ -70,9 +69,9 @@ test("a peer that is behind expires everywhere at the same time, twelve seconds 
   assert.ok(before > 0);
   stage.receives(peerNo(1), { type: "have", handle: 1, request: 0, pieces: ALL.slice(0, 12) });
   stage.wait(5000);
-  assert.ok(rosterOf(stage.engine, content, stage.now).includes(peerNo(500)));
+  assert.ok(stage.engine.rosterOf(content, stage.now).includes(peerNo(500)));
   outlast(stage, { ms: 10_000, neighbours: [1] });
-  assert.ok(!rosterOf(stage.engine, content, stage.now).includes(peerNo(500)));
+  assert.ok(!stage.engine.rosterOf(content, stage.now).includes(peerNo(500)));
   assert.ok(
     told().every(({ peer, age }) => peer !== peerNo(500) || age <= 48),
     "no withdrawal, and no expired entry",

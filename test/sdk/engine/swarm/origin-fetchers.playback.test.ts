@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import { rosterOf } from "#sdk/engine/queries.ts";
 import { OriginFetchers } from "#sdk/engine/swarm/origin-fetchers.ts";
 import { MAX_ROSTER_ENTRIES } from "#sdk/protocol/limits.ts";
 import { liveContent, type SimContent, simContent } from "#test/simulator/sim-content.ts";
@@ -34,11 +33,7 @@ function fetchedImmediately(make: typeof video, options: { playing: boolean; mem
     stage.add(content);
     stage.meet(A, { content });
     stage.receives(A, { type: "roster", handle: 1, request: 0, entries: members(options.members) });
-    assert.equal(
-      rosterOf(stage.engine, content.content, stage.now).length,
-      options.members,
-      "all are listed",
-    );
+    assert.equal(stage.engine.rosterOf(content.content, stage.now).length, options.members, "all are listed");
     const want = { content: content.content, end: 4 * MIB, playing: options.playing };
     const fetches = of(stage.want(want, { firstByteMs: 60_000 }), "fetch-origin");
     // A live segment's blocks are fetched in random order.
@@ -74,7 +69,7 @@ test("when two peers fetch a live segment simultaneously exactly one continues, 
       assert.equal(fetch?.first, 0);
       stage.receives(other, { type: "roster", handle: 1, request: 0, entries: members(MAX_ROSTER_ENTRIES) });
       stage.fetches(other, { first: 0, count: PIECES });
-      return { stage, seated: rosterOf(stage.engine, content.content, stage.now).includes(self) };
+      return { stage, seated: stage.engine.rosterOf(content.content, stage.now).includes(self) };
     });
     if (stages.some(({ seated }) => seated)) continue;
     pairs++;

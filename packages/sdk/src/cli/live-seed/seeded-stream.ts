@@ -6,7 +6,6 @@ import type { ManifestFile } from "../../client/manifest/manifest-loader.ts";
 import { emptyBitfield } from "../../content/bitfield.ts";
 import type { Manifest } from "../../content/manifest.ts";
 import type { Deadline, EngineEvent, Input } from "../../engine/io.ts";
-import { isWantedByPeer } from "../../engine/queries.ts";
 import { FetchOrigin } from "../../platform/origin/origin.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { MemoryStore } from "../../platform/store/memory.ts";
@@ -161,6 +160,6 @@ export class SeededStream {
     if (!geometry.hasResource(resource)) return false;
     const { first, count } = geometry.piecesOf(resource);
     const last = first + count - 1;
-    return session.engine.copies(content, last) > 0 || isWantedByPeer(session.engine, content, last);
+    return session.engine.copies(content, last) > 0 || session.engine.isWantedByPeer(content, last);
   }
 }

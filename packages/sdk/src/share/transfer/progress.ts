@@ -4,7 +4,6 @@ import type { ContentId, PeerId } from "../../base/ids.ts";
 import { RateMeter } from "../../base/rates.ts";
 import { second } from "../../base/time.ts";
 import type { EngineEvent } from "../../engine/io.ts";
-import { pieceCountOf } from "../../engine/queries.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
 import { type FileSpan, FileStream } from "../format/file-stream.ts";
 import type { RunningShare, ShareEvents, ShareProgress, ShareState } from "./share.ts";
@@ -186,7 +185,7 @@ export class ShareStatus {
     return swarm.peers().map(({ peer, ...stats }) => ({
       id: peer,
       ...stats,
-      complete: this.#completeOf(peer, pieceCountOf(swarm.engine, peer, this.#content)),
+      complete: this.#completeOf(peer, swarm.engine.pieceCountOf(peer, this.#content)),
     }));
   }
 
