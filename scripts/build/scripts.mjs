@@ -38,7 +38,6 @@ const PARTS = {
 /** These load before it, so `rivulet.js` has their hashes. */
 const EARLY = {
   beacon: "entries/beacon-script.ts",
-  checks: "page/checks.ts",
   diagnosis: "page/diagnosis.ts",
   "waiting-reports": "client/stats/waiting-reports.ts",
 };

@@ -74,7 +74,7 @@ const CASES: Case[] = [
   },
 ];
 
-const WITHOUT_ENGINE = ["rivulet-checks.js", "rivulet-diagnosis.js", "rivulet-waiting-reports.js"];
+const WITHOUT_ENGINE = ["rivulet-diagnosis.js", "rivulet-waiting-reports.js"];
 const said = (viewer: Viewer) => waitFor(() => linesOf(viewer).length > 0);
 
 for (const [index, { name, options = "", server, before = "", query, code, line }] of CASES.entries()) {

@@ -3,7 +3,6 @@ const scripts = (...names: string[]) => ["rivulet.js", ...names.map((name) => `r
 /** The scripts that each kind of visit downloads, and their budget in gzipped bytes. */
 export const VISITS = {
   "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 27_000 },
-  "a viewer whose page is checked": { scripts: scripts("hls", "waiting-reports", "checks"), budget: 33_000 },
   "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 33_000 },
   "a viewer whom a peer wakes": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),

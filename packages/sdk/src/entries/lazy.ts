@@ -25,7 +25,6 @@ const IMPORTS: { readonly [Name in keyof Modules]: () => Promise<Modules[Name]> 
   worker: () => import("./worker-script.ts"),
   quality: () => import("./quality-script.ts"),
   stored: () => import("../page/stored-segments.ts"),
-  checks: () => import("../page/checks.ts"),
   diagnosis: () => import("../page/diagnosis.ts"),
   "waiting-reports": () => import("../client/stats/waiting-reports.ts"),
   "plugins-always": () => import("./plugins/always.ts"),

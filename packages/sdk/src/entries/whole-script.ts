@@ -2,8 +2,7 @@
 
 import { ALL_PLUGINS } from "./plugins/all.ts";
 
-export { checkPage } from "../page/checks.ts";
-export { explain } from "../page/diagnosis.ts";
+export { checkPage, explain } from "../page/diagnosis.ts";
 export * from "./beacon-script.ts";
 export * from "./engine-script.ts";
 export { readerFor } from "./quality-script.ts";

@@ -1,19 +1,22 @@
-// `rivulet-diagnosis.js` says why a page cannot share, so that no engine is loaded for that.
+// `rivulet-diagnosis.js` says whether and why a page cannot share, so that no engine is loaded for that.
 
 import { attempt } from "../base/attempt.ts";
 import type { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import type { RivuletEvents } from "../client/events.ts";
 import { downloadManifest } from "../client/manifest/manifest-loader.ts";
+import { checkOptions } from "../client/option-checks.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { serviceUrl } from "../client/segments/service-offer.ts";
 import { suggestRules } from "../client/segments/token-hint.ts";
 import { notFound, notListed } from "../client/segments/unlisted.ts";
+import { isServer, refuseOnServer } from "../client/server.ts";
 import type { SegmentQuery } from "../content/segment-query.ts";
 import { warnInConsole } from "../platform/console.ts";
-import { type Identity, sha256 } from "../platform/crypto.ts";
+import { type Identity, sha256, webCryptoSha256 } from "../platform/crypto.ts";
 import { marked } from "../platform/origin/mark.ts";
 import { cannotConnect, refusal } from "../platform/tracker/connection.ts";
+import { checkWebRtc } from "../platform/webrtc/support.ts";
 import type { Obstacle } from "./obstacle.ts";
 
 export { VERSION as version } from "../base/version.ts";
@@ -25,6 +28,17 @@ interface BlockedVisit {
   readonly page: { readonly signal: AbortSignal; readonly emitter: Emitter<RivuletEvents> };
   readonly waiting: { readonly presence: { readonly identity: Promise<Identity> } } | undefined;
   wake(): void;
+}
+
+/**
+ * Checks a page whose options or browser are in doubt.
+ * @throws RivuletError the one with which an engine's start would fail.
+ */
+export function checkPage(options: GivenOptions, pageUrl: string): void {
+  if (isServer()) refuseOnServer(options);
+  checkOptions(options, pageUrl);
+  webCryptoSha256();
+  checkWebRtc();
 }
 
 /** Reports an obstacle as the engine would: on the console, and as a `problem`. */

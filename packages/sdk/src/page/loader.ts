@@ -23,7 +23,6 @@ export interface Modules
   readonly "core-video": Core;
   readonly worker: Awaited<ReturnType<LoadWorkerScript>>;
   readonly stored: typeof import("./stored-segments.ts");
-  readonly checks: typeof import("./checks.ts");
   readonly diagnosis: typeof import("./diagnosis.ts");
   readonly quality: QualityScript;
   readonly "waiting-reports": QualityScript & { readonly start: StartWaiting };

@@ -54,7 +54,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   start(given: GivenOptions, looksValid: boolean): void {
     const canShare = globalThis.crypto?.subtle && webRtcSupported();
     if (!canShare || !looksValid)
-      this.#checked = this.scripts.load("checks").then(({ checkPage }) => checkPage(given, this.base));
+      this.#checked = this.scripts.load("diagnosis").then(({ checkPage }) => checkPage(given, this.base));
     this.allow();
     if (!canShare) return;
     if (Number(pageStorage.read("segments")) > Date.now())
