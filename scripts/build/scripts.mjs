@@ -20,20 +20,15 @@ export const ROOM_SCRIPTS = {
   "rivulet-call": `${SDK}/room/call/script.ts`,
 };
 
-const NEEDS = ["always", "manifest", "live", "player", "auth", "debug", "overlay", "unreachable"];
-
 /* The modules that load on demand, `rivulet-NAME.js`, with their entries. */
 
-/** `rivulet-engine.js` has these too. Pages of 0.3.0 load `plugins-always`, which each core now has. */
+/** `rivulet-engine.js` has these too. */
 const PARTS = {
   site: "entries/site-script.ts",
   viewer: "entries/viewer-script.ts",
   core: "entries/core-script.ts",
-  "core-video": "entries/core-video-script.ts",
   worker: "entries/worker-script.ts",
-  quality: "entries/quality-script.ts",
   stored: "page/stored-segments.ts",
-  ...Object.fromEntries(NEEDS.map((need) => [`plugins-${need}`, `entries/plugins/${need}.ts`])),
 };
 /** These load before it, so `rivulet.js` has their hashes. */
 const EARLY = {
@@ -105,7 +100,7 @@ function hashesOf(scripts) {
 }
 
 /** The scripts of which much runs on the main thread as soon as they have loaded. */
-const EAGER = /^rivulet(\.js|-(waiting|quality|site|viewer|app|core|plugins))/;
+const EAGER = /^rivulet(\.js|-(waiting|site|viewer|app|core))/;
 
 async function writeSmall(outDir, options) {
   const { code, map } = await bundleSmall({ ...options, isEager: EAGER.test(options.name) });

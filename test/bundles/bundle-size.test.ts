@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
@@ -23,18 +23,23 @@ for (const [visit, { scripts, budget }] of Object.entries(VISITS))
     assert.ok(bytes <= budget, `There are ${bytes} bytes.`);
   });
 
+test("the build writes at most 23 scripts", async () => {
+  const scripts = (await readdir(folder)).filter((name) => /^rivulet.*\.js$/.test(name));
+  assert.ok(scripts.length <= 23, scripts.join(", "));
+});
+
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 166_000,
-  sw: 19_000,
+  engine: 167_000,
+  sw: 19_500,
   stored: 3_500,
-  videojs: 4_500,
+  videojs: 4_350,
   native: 6_200,
-  chain: 8_000,
-  ipfs: 25_000,
-  network: 23_000,
-  "share-worker": 6_000,
-  call: 9_000,
+  chain: 7_850,
+  ipfs: 24_800,
+  network: 22_500,
+  "share-worker": 5_700,
+  call: 9_200,
 };
 
 for (const [name, budget] of Object.entries(BUDGETS))
@@ -58,9 +63,9 @@ async function bundledRoom(): Promise<Uint8Array> {
 }
 
 for (const [name, limit, read] of [
-  ["rivulet-room.js", 35_000, () => readFile(join(folder, "rivulet-room.js"))],
+  ["rivulet-room.js", 34_800, () => readFile(join(folder, "rivulet-room.js"))],
   // The same code: esbuild alone minifies 5 % worse than the script's build.
-  ["all of @rivulet/sdk/room in a user's minified bundle", 36_500, bundledRoom],
+  ["all of @rivulet/sdk/room in a user's minified bundle", 36_800, bundledRoom],
 ] as const)
   test(`${name} has at most ${limit} bytes compressed`, async (t) => {
     const { length } = gzipSync(await read(), { level: 9 });

@@ -26,8 +26,7 @@ for (const [way, html] of Object.entries(WAYS_IN)) {
     }
     assert.deepEqual([...linesOf(first), ...linesOf(second)], []);
     if (way !== "tag") return;
-    const allowed = ["a viewer whom a peer wakes", "a viewer who finds a peer"] as const;
-    const others = scripts().filter((name) => !allowed.some((visit) => VISITS[visit].scripts.includes(name)));
+    const others = scripts().filter((name) => !VISITS["a viewer with a peer"].scripts.includes(name));
     assert.deepEqual(others, []);
 
     await first.page.evaluate('rivulet.addManifest("/rivulet.json")');

@@ -155,15 +155,14 @@ test("the offer of a page with an engine wakes the first visitor, who serves wha
   assert.equal(await first.page.evaluate("pieces.includes('b.bin')"), false);
 });
 
-test("a page that wakes requests the engine worker and the plugins before the core has arrived", async (t) => {
+test("a page that wakes requests the engine worker before the core has arrived", async (t) => {
   const { stage, visit } = await openSite(t);
   for (const name of ["site", "core"])
     stage.origin.faults.set(`/sdk/rivulet-${name}.js`, { until: new Promise(() => undefined) });
   await heard(await visit(), "peers");
   const { page } = await visit();
   const loaded = "performance.getEntriesByType('resource').map(({ name }) => name).join()";
-  for (const name of ["worker", "plugins-manifest"])
-    await waitFor(() => page.evaluate(`${loaded}.includes("rivulet-${name}.js")`));
+  await waitFor(() => page.evaluate(`${loaded}.includes("rivulet-worker.js")`));
 });
 
 const LONG_VIDEO = { "1.ts": SIZE, "2.ts": 12 * MIB, "3.ts": 12 * MIB - SIZE, "4.ts": SIZE };

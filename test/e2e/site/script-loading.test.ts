@@ -119,15 +119,28 @@ describe("rivulet.js", () => {
     assert.equal(await viewer.page.evaluate("window.tampered"), true);
   });
 
-  for (const missing of casesOf(
-    [["site", "core", "worker", "plugins-always"], ["plugins-manifest"], ["worker"]],
-    2,
-  ))
+  for (const missing of casesOf([["site", "core", "worker"], ["core"], ["worker"]], 2))
     it(`takes rivulet-engine.js where the site does not serve ${missing.join(", ")}`, async () => {
       for (const name of missing) cdn.faults.set(`/rivulet-${name}.js`, { status: 404 });
       assert.equal(await open(tag()), "running");
       assertRight(stage, await fetchAll(viewer, ["a.bin"]));
       assert.deepEqual([cdn.log.requests("/rivulet-engine.js").length, complaints()], [1, []]);
+    });
+
+  for (const [how, attributes, requests] of [
+    ["with data-engine does not request", whole, 0],
+    ["starts where the site does not serve", () => "", 1],
+  ] as const)
+    it(`in a viewer's page ${how} rivulet-waiting-reports.js`, async () => {
+      cdn.faults.set("/rivulet-waiting-reports.js", { status: 404 });
+      const outcome = await open(`<script src="${cdn.url}/rivulet.js" ${attributes()}></script><script>
+        own = new Rivulet.Rivulet({ signal: "${stage.signalUrl}" });
+        own.measure(document.createElement("video"));
+        own.ready</script>`);
+      assert.deepEqual(
+        [outcome, cdn.log.requests("/rivulet-waiting-reports.js").length, complaints()],
+        ["running", requests, []],
+      );
     });
 
   it("finds its scripts from the short address that jsDelivr serves itself", async () => {

@@ -4,14 +4,13 @@ const scripts = (...names: string[]) => ["rivulet.js", ...names.map((name) => `r
 export const VISITS = {
   "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 27_000 },
   "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 33_000 },
-  "a viewer whom a peer wakes": {
+  "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
     budget: 180_000,
   },
-  "a viewer who finds a peer": { scripts: scripts("hls", "quality", "viewer", "worker"), budget: 180_000 },
-  "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 20_000 },
-  "a site's visitor whom a peer wakes": {
-    scripts: scripts("waiting-reports", "site", "core", "plugins-manifest", "worker"),
+  "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 20_500 },
+  "a site's visitor with a peer": {
+    scripts: scripts("waiting-reports", "site", "core", "worker"),
     budget: 195_000,
   },
 };

@@ -1,7 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 import type { prepareEngine } from "./engine-worker/local-engine.ts";
 import type { LoadExtension } from "./extension.ts";
-import type { PluginNeed } from "./plugin-needs.ts";
 import type { QualityReader } from "./quality/page-quality.ts";
 
 /** Gives the exports of `rivulet-worker.js`, to run the engine in the page. */
@@ -18,7 +17,8 @@ export type OpenQuality = (
 
 /** What an entry has in one file with `Rivulet`. The `Environment` loads the rest, and has precedence. */
 export interface Bundle {
-  readonly plugins: { readonly [Need in PluginNeed]?: object };
+  /** Each is a `Plugin`, a type that cannot be imported here without a cycle. */
+  readonly plugins: Readonly<Record<string, object>>;
   readonly extension?: LoadExtension;
   readonly workerScript?: LoadWorkerScript;
   readonly quality?: OpenQuality;

@@ -20,7 +20,6 @@ import type { LoadExtension } from "./extension.ts";
 import type { PrefetchSite } from "./next-page/wishes.ts";
 import type { CheckedOptions } from "./options.ts";
 import { type PageStorage, pageStorage } from "./page-storage.ts";
-import type { PluginNeed } from "./plugin-needs.ts";
 import type { CohortAssignment } from "./policy/cohort.ts";
 import { storedUnreachable, type Unreachable } from "./reachability/unreachable.ts";
 import { isServer } from "./server.ts";
@@ -57,8 +56,6 @@ export interface Environment {
   readonly extension?: LoadExtension | undefined;
   /** For an engine in the page. Undefined: the bundle's. */
   readonly workerScript?: LoadWorkerScript | undefined;
-  /** Loads the script with the plugins for a need. It is called only for those that the bundle lacks. */
-  readonly plugins?: ((need: PluginNeed) => Promise<{ readonly plugins: object }>) | undefined;
   /** Starts the engine's worker, by the option `engineWorker` or by default. Undefined: the engine runs in the page. */
   worker?(url: string | undefined): StartedWorker | undefined;
   readonly quality?: OpenQuality | undefined;

@@ -6,7 +6,7 @@ export interface PageStorage {
   write(entry: StoredEntry, value: string | undefined): void;
 }
 
-/** All entries, so that `forget` removes those of plugins that this page has not loaded. */
+/** All entries, so that `forget` removes them without loading the code that wrote them. */
 export const STORED_ENTRIES = [
   "site policy",
   "rollout lot",

@@ -17,19 +17,14 @@ import type { OpenContents } from "./manifest/open-contents.ts";
 import type { ContentHooks, OpenManifest } from "./manifest/open-manifest.ts";
 import type { Wishes } from "./next-page/wishes.ts";
 import type { SearchOptions } from "./options.ts";
-import type { PluginNeed } from "./plugin-needs.ts";
 import type { Policy, Sharing } from "./policy/sharing.ts";
-import type { FailedDial } from "./reachability/diagnosis.ts";
 import type { LoadedSegment, Playback } from "./segments/playback.ts";
 import type { SessionContext, SessionParts } from "./session-parts.ts";
 import type { Cause } from "./stats/cause.ts";
 import type { OriginLedger, Verdict } from "./stats/ledger.ts";
 import type { RivuletStats } from "./stats/statistics.ts";
 
-/**
- * A feature that the core does not name. It may be in a script of its own, so it imports only types and stateless helpers.
- * Both functions return undefined where the page does not use the feature.
- */
+/** A feature that the core does not name. Every core has all plugins, so each stays idle where the page does not use it. */
 export interface Plugin {
   /** Before the manifest is fetched and the server is dialled. That start may still fail, and be retried. */
   setUp?(context: SessionContext): Hooks | undefined;
@@ -51,24 +46,19 @@ export interface PluginSession {
   readonly stats: RivuletStats;
   /** A further set of manifests, which list nothing for the page. */
   privateManifests(sources: ManifestSources): Manifests;
-  /** Adds further plugins. Undefined when there is nothing to wait for. Never rejects. */
-  load(need: PluginNeed): Promise<void> | undefined;
 }
 
-/** What one plugin at most provides to the core. */
+/** What plugins provide to the core, each member by one of them. */
 export interface Provided {
-  /** No session starts without one. */
   readonly policy: Policy;
-  /** No session with `authHeaders` starts without one. */
-  readonly admission: Pick<ManifestFile, "fetch"> & {
+  /** Only with the option `authHeaders`. */
+  readonly admission?: Pick<ManifestFile, "fetch"> & {
     tracker(open: OpenWithToken, events: TrackerEvents): Tracker;
   };
-  readonly nat: { readonly kind: NatKind | undefined; readonly limitsPairing: boolean };
-  /** No manifest that may change is opened without it. */
+  /** Not in a page that may only use a TURN relay. */
+  readonly nat?: { readonly kind: NatKind | undefined; readonly limitsPairing: boolean };
   readonly follow: (open: OpenManifest) => LiveListing;
-  /** Without it, origin bytes count under the cause of their request. */
   readonly reasons: { judge(cause: Cause): Verdict };
-  readonly reportFailedDials: (dials: readonly FailedDial[]) => void;
   readonly openParts: ManifestsPorts["openParts"];
   readonly segments: SegmentSource;
   readonly search: (session: PluginSession, words: string, options?: SearchOptions) => Promise<SearchHit[]>;
@@ -112,9 +102,7 @@ export interface Hooks extends DiscoveryHooks, ContentHooks, Partial<Provided> {
   close?(): void;
 }
 
-export function provided<Name extends keyof Provided>(
-  hooks: readonly Hooks[],
-  name: Name,
-): Hooks[Name] | undefined {
-  return hooks.find((hook) => hook[name])?.[name];
+/** Call it after the step, `setUp` or `start`, that provides this member. */
+export function provided<Name extends keyof Provided>(hooks: readonly Hooks[], name: Name): Provided[Name] {
+  return hooks.find((hook) => hook[name])?.[name] as Provided[Name];
 }

@@ -141,7 +141,7 @@ export abstract class Rivulet {
     if (!this.#session)
       this.#debug.toOrigin(request.url, `Rivulet is not running (${this.error?.code ?? this.state})`);
     const response = await this.#session?.fetch(started);
-    const isDiscovered = playback && this.#session?.segments?.isDiscovered(request.url, playback);
+    const isDiscovered = playback && this.#session?.segments.isDiscovered(request.url, playback);
     if (!response && !isDiscovered) this.#missed(request.url, playback !== undefined);
     return response;
   }
@@ -154,7 +154,7 @@ export abstract class Rivulet {
     const href = checkManifestUrl(url, this.#environment.pageUrl);
     if (this.state === "starting") await this.ready;
     if (!this.#session) throw this.error ?? new RivuletError("destroyed", "Rivulet was destroyed.");
-    await this.#session.addManifest(href);
+    await this.#session.manifests.add(href);
   }
 
   /** Stops using a manifest. Its pieces stay cached. Responses in flight complete, for the last 16 manifests removed. */
@@ -178,8 +178,7 @@ export abstract class Rivulet {
   async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
     await this.#lifecycle.waitForStart();
     const session = this.#session;
-    await session?.load("overlay");
-    return (session && provided(session.hooks, "search")?.(session, words, options)) ?? [];
+    return session ? provided(session.hooks, "search")(session, words, options) : [];
   }
 
   /**

@@ -1,21 +1,18 @@
-import { RivuletError } from "../base/errors.ts";
 import type { EngineEvent } from "../engine/io.ts";
 import { ANNOUNCE_TIMEOUT_MS } from "../engine/options.ts";
 import { watchPageEnd } from "../platform/page-lifecycle.ts";
-import { within } from "../platform/timers.ts";
 import { performInPage, trackerInputs } from "../runtime/engine-runner.ts";
 import type { RunningEngine } from "../runtime/running-engine.ts";
 import { BandwidthEstimator } from "./bandwidth/bandwidth-estimator.ts";
 import { OriginCapacity } from "./bandwidth/origin-capacity.ts";
 import { connectTimeoutMs, manifestTimeoutMs, minDiscoveryStepMs, superPeerTimeoutMs } from "./deadlines.ts";
 import { isSegment, type PlainGet } from "./http.ts";
-import type { ManifestSource, ManifestSources } from "./manifest/manifest-sources.ts";
+import type { ManifestSources } from "./manifest/manifest-sources.ts";
 import { Manifests, type ManifestsPorts } from "./manifest/manifests.ts";
 import { OpenContents } from "./manifest/open-contents.ts";
 import { OpenManifest } from "./manifest/open-manifest.ts";
 import { type Hooks, type PluginSession, provided, type SegmentSource } from "./plugin.ts";
 import type { PluginHost } from "./plugin-host.ts";
-import type { PluginNeed } from "./plugin-needs.ts";
 import { type Sharing, sharingOf } from "./policy/sharing.ts";
 import { SignalingTimeoutWatch } from "./reachability/unreachable.ts";
 import { OpenStreams } from "./responses/response.ts";
@@ -56,10 +53,7 @@ export class Session implements PluginSession {
     const { now } = environment;
     const { maxConnections, uploadSlots, uploadBytesPerSecond, maxUploadBytes } = options;
     const mayStore = options.store === "indexeddb";
-    this.ledger = new OriginLedger(
-      parts.account,
-      (cause) => provided(hooks, "reasons")?.judge(cause) ?? { reason: cause },
-    );
+    this.ledger = new OriginLedger(parts.account, (cause) => provided(hooks, "reasons").judge(cause));
 
     const engineOptions = {
       maxConnections,
@@ -106,7 +100,7 @@ export class Session implements PluginSession {
           : 0;
         if (earlier > 0) capacity.assume(earlier);
         const open = new OpenManifest({ ...shared, ...source, engine: content });
-        if (source.manifest.mayChange) open.live = provided(hooks, "follow")?.(open);
+        if (source.manifest.mayChange) open.live = provided(hooks, "follow")(open);
         return open;
       },
       onChange: () => {
@@ -136,16 +130,7 @@ export class Session implements PluginSession {
     return this.#createManifests({ sources, storage: undefined });
   }
 
-  load(need: PluginNeed): Promise<void> | undefined {
-    return this.#plugins.load(need);
-  }
-
-  async addManifest(url: string): Promise<void> {
-    await Promise.all([this.manifests.add(url), this.load("manifest")]);
-  }
-
-  /** Undefined until a player has needed it. */
-  get segments(): SegmentSource | undefined {
+  get segments(): SegmentSource {
     return provided(this.hooks, "segments");
   }
 
@@ -157,10 +142,9 @@ export class Session implements PluginSession {
     this.#played(isSegment(request) ? playback?.playlist : playback && url);
     // Hashes are worth no wait where no peer may send.
     if (playback && !this.parts.policy.connects) playback = afterSetup(playback, playback.dueInMs);
-    const loading = [this.manifests.need(url), isSegment(request) && this.load("player")];
-    if (loading.some(Boolean))
-      ({ playback } = await waitForSetup({ playback, signal }, Promise.all(loading), environment.now));
-    if (playback && isSegment(request)) return this.segments?.fetch({ ...request, playback });
+    const loading = this.manifests.need(url);
+    if (loading) ({ playback } = await waitForSetup({ playback, signal }, loading, environment.now));
+    if (playback && isSegment(request)) return this.segments.fetch({ ...request, playback });
     const open = this.manifests.listing(url, !!playback) ?? (playback && this.manifests.liveFor(url));
     if (!open) debug.toOrigin(url, "the manifest does not list it");
     return open?.fetch({ ...request, playback });
@@ -171,11 +155,7 @@ export class Session implements PluginSession {
     this.#played(segment.playback?.playlist);
     if (segment.timing && !segment.hashed)
       this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
-    const loading = this.load("player");
-    // A player's segments must not pile up behind a script that never loads. Counted ones come one at a time.
-    if (loading) await (segment.isCounted ? loading : within(manifestTimeoutMs(this.parts.options), loading));
-    if (this.segments) await this.segments.keep(segment);
-    else if (!segment.isCounted) this.ledger.addUnlisted(segment.bytes.byteLength, "not-listed");
+    await this.segments.keep(segment);
     if (!segment.isCounted) await this.ledger.counted();
   }
 
@@ -233,21 +213,11 @@ export class Session implements PluginSession {
       problem,
       now: environment.now,
       random: environment.random,
-      open: (source) => this.#open(source),
-      openParts: (ports) => provided(this.hooks, "openParts")?.(ports),
+      open: (source) => this.contents.open(source),
+      openParts: (ports) => provided(this.hooks, "openParts")(ports),
       drop: (open) => this.contents.drop(open),
       waitMs: manifestTimeoutMs(options),
     });
-  }
-
-  async #open(source: ManifestSource): Promise<OpenManifest> {
-    if (source.manifest.parts.length > 0) await this.load("manifest");
-    if (!source.manifest.mayChange) return this.contents.open(source);
-    await this.load("live");
-    // Streams reuse file names, so a listing that is not kept up to date would serve old segments.
-    if (!provided(this.hooks, "follow"))
-      throw new RivuletError("unsupported-browser", "The plugin for live manifests did not load.");
-    return this.contents.open(source);
   }
 
   #played(video: string | undefined): void {

@@ -1,4 +1,3 @@
-import { RivuletError } from "../base/errors.ts";
 import type { TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
 import { Discovery } from "../platform/tracker/discovery.ts";
@@ -70,12 +69,9 @@ export async function startSession(
     storage,
     signalingStorage,
   };
-  const plugins = new PluginHost(context, hooks);
-  await plugins.setUp();
   signal.throwIfAborted();
+  const plugins = new PluginHost(context, hooks);
   const [policy, guard] = [provided(hooks, "policy"), provided(hooks, "admission")];
-  if (!policy || (options.authHeaders && !guard))
-    throw new RivuletError("unsupported-browser", "The plugin that decides who may connect did not load.");
   const sources = new ManifestSources({ options, environment, guard, hasher, ipfs });
   const startedAt = environment.now();
   const loading = options.manifest ? sources.load(options.manifest, retry) : Promise.resolve(undefined);
@@ -95,7 +91,6 @@ export async function startSession(
     discovery.allow(conditions.sharingLimit !== "no-peers");
     const dialledAt = (retry ? undefined : environment.dialledAt) ?? environment.now();
     const source = await loading;
-    if (source?.manifest.mayChange) void plugins.load("live");
     // A manifest that the page had loaded before came from the browser's cache.
     const manifestMs = source
       ? Math.max(await loadingMs, networkMs(options.manifest))

@@ -1,9 +1,9 @@
-// `rivulet-viewer.js`: all that a script tag's page needs on its main thread to share video, and nothing for a website's files.
+// `rivulet-viewer.js`: all that a script tag's page needs on its main thread to share video.
 
 import type { QualityScript } from "../page/loader.ts";
 import { ViewerTab } from "../page/tabs/viewer-tab.ts";
 import type { TagVisit } from "../page/tag-visit.ts";
-import { browserEnvironment, Rivulet } from "./core-video-script.ts";
+import { browserEnvironment, Rivulet } from "./core-script.ts";
 
 export { VERSION as version } from "../base/version.ts";
 

@@ -1,16 +1,12 @@
 // `rivulet-engine.js` has all parts in one file, for sites that serve no other, rename it, or check it by SRI.
 
-import { ALL_PLUGINS } from "./plugins/all.ts";
-
 export { checkPage, explain } from "../page/diagnosis.ts";
 export * from "./beacon-script.ts";
 export * from "./engine-script.ts";
-export { readerFor } from "./quality-script.ts";
+// For a cached core of 0.3.0 or 0.4.0, whose site no longer has its scripts of plugins.
+export * as plugins from "./plugins.ts";
 export * from "./site-script.ts";
 export * from "./worker-script.ts";
-
-/** Its `Rivulet` has them all. For a `rivulet-core.js` whose site lacks a script with plugins. */
-export const plugins: object = Object.assign({}, ...Object.values(ALL_PLUGINS));
 
 /** JSON. */
 declare const BUILT_HASHES: string;

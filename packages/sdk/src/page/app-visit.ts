@@ -50,8 +50,11 @@ export class AppVisit extends Visit {
 
   protected async open(): Promise<AwakePage> {
     const { scripts } = this;
-    scripts.preload(this.core);
-    const [{ startOwnEngine }, quality] = await Promise.all([scripts.loadApp(), this.loadQuality()]);
+    scripts.preload("core");
+    const [{ startOwnEngine }, quality] = await Promise.all([
+      scripts.loadApp(),
+      scripts.load("waiting-reports"),
+    ]);
     return startOwnEngine(this, quality);
   }
 }

@@ -2,7 +2,6 @@ import { second } from "../base/time.ts";
 import { startWorker } from "../client/engine-worker/start-worker.ts";
 import type { Environment } from "../client/environment.ts";
 import type { GivenOptions } from "../client/options.ts";
-import { needsAtStart } from "../client/plugin-needs.ts";
 import type { QualityReader } from "../client/quality/page-quality.ts";
 import type { Rivulet } from "../client/rivulet.ts";
 import { Account } from "../client/stats/account.ts";
@@ -54,7 +53,7 @@ export class EngineStarter {
     const start = () => (typeof url === "string" && url && !given ? startWorker(url) : undefined);
     // Both are closed unless an engine uses them.
     let early = start();
-    this.#preload();
+    this.#preloadExtensions();
     const dialled = waiting || given ? undefined : dialEarly(options);
     const dialledAt = performance.now();
     let unusedSocket = dialled;
@@ -73,7 +72,6 @@ export class EngineStarter {
       const { account, stats } = visit;
       const loaders: Partial<Environment> = {
         extension: (name) => loader.load(name),
-        plugins: (need) => loader.load(`plugins-${need}`),
         workerScript: () => loader.load("worker"),
       };
       const own: Partial<Environment> = {
@@ -104,11 +102,9 @@ export class EngineStarter {
     };
   }
 
-  #preload(): void {
+  #preloadExtensions(): void {
     const loader = this.#loader;
-    const { options, hasPlayer, core } = this.#visit;
-    for (const need of needsAtStart(options)) if (need !== "always") loader.preload(`plugins-${need}`);
-    if (hasPlayer && core !== "core-video") loader.preload("plugins-player");
+    const { options } = this.#visit;
     if (options.superPeers?.length) loader.preload("network");
     if (isIpfs(options.manifest ?? "")) loader.preload("ipfs");
   }

@@ -2,7 +2,6 @@ import type { LoadWorkerScript } from "../client/bundle.ts";
 import type { Environment } from "../client/environment.ts";
 import type { ExtensionName } from "../client/extension.ts";
 import type { GivenOptions } from "../client/options.ts";
-import type { PluginNeed } from "../client/plugin-needs.ts";
 import type { Rivulet } from "../client/rivulet.ts";
 import type { StartWaiting } from "../client/waiting-plugin.ts";
 
@@ -15,16 +14,11 @@ export interface Core {
 export type QualityScript = Pick<typeof import("../client/quality/page-quality.ts"), "readerFor">;
 
 /** The scripts that a page loads when it needs them, `rivulet-NAME.js`, and what it uses of their exports. */
-export interface Modules
-  extends Record<ExtensionName, unknown>,
-    Record<`plugins-${PluginNeed}`, { readonly plugins: object }> {
+export interface Modules extends Record<ExtensionName, unknown> {
   readonly core: Core;
-  /** With the plugins for a player. */
-  readonly "core-video": Core;
   readonly worker: Awaited<ReturnType<LoadWorkerScript>>;
   readonly stored: typeof import("./stored-segments.ts");
   readonly diagnosis: typeof import("./diagnosis.ts");
-  readonly quality: QualityScript;
   readonly "waiting-reports": QualityScript & { readonly start: StartWaiting };
 }
 

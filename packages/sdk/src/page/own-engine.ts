@@ -28,7 +28,7 @@ export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScri
   page.signal.addEventListener("abort", () => {
     visit.left = Promise.resolve(visit.engine?.destroy()).then(starter.quality?.close);
   });
-  const createEngine = await starter.load(scripts.load(visit.core), {}, visit.environment);
+  const createEngine = await starter.load(scripts.load("core"), {}, visit.environment);
   page.signal.throwIfAborted();
   const engine = createEngine();
   visit.engine = engine;

@@ -11,7 +11,7 @@ export type TagScript = "site" | "viewer" | "beacon" | "native" | "panel";
 type Scripts = Modules & Record<TagScript, unknown>;
 
 /** Those that `rivulet-engine.js` contains too. */
-const PART = /^(site|viewer|core|worker|plugins|beacon|stored|quality|diagnosis)/;
+const PART = /^(site|viewer|core|worker|beacon|stored|diagnosis)/;
 
 export interface BuiltScripts {
   /** For each script's URL. It changes with their contents, so that no cache mixes two releases. */
@@ -27,9 +27,9 @@ const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
 export class ScriptLoader implements Loader {
   declare readonly built: BuiltScripts;
   declare readonly tag: HTMLScriptElement | undefined;
-  readonly #engineUrl: string;
   /** The parts are taken from `rivulet-engine.js`. */
-  #isWhole: boolean;
+  declare isWhole: boolean;
+  readonly #engineUrl: string;
 
   constructor(built: BuiltScripts, tag: HTMLScriptElement | undefined) {
     const given = tag?.dataset.engine;
@@ -39,13 +39,13 @@ export class ScriptLoader implements Loader {
     this.#engineUrl = given
       ? this.#resolve(given, document.baseURI)
       : this.#resolve("rivulet-engine.js", own);
-    this.#isWhole = Boolean(tag?.integrity || given);
+    this.isWhole = Boolean(tag?.integrity || given);
   }
 
   /** The attributes of the link that preloads a script. */
   linkTo(name: keyof Scripts): { readonly rel: string; readonly href: string; readonly integrity: string } {
     const { hashes } = this.built;
-    const file = this.#isWhole && PART.test(name) && !hashes[name] ? "engine" : name;
+    const file = this.isWhole && PART.test(name) && !hashes[name] ? "engine" : name;
     const href = file === "engine" ? this.#engineUrl : this.#resolve(`rivulet-${file}.js`, this.#engineUrl);
     // Without `integrity` on the tag, a host may minify the scripts again.
     return { rel: "modulepreload", href, integrity: this.tag?.integrity ? `sha256-${hashes[file]}` : "" };
@@ -78,7 +78,7 @@ export class ScriptLoader implements Loader {
     } catch (cause) {
       if (PART.test(name) && href !== this.#engineUrl) {
         // The site serves only the files that an earlier release had.
-        this.#isWhole = true;
+        this.isWhole = true;
         return this.load("core" as Name);
       }
       const message = `${href} did not load. Serve it unmodified, or set data-engine; allow it by CORS and in the CSP. \`rivulet check\` finds the cause.`;

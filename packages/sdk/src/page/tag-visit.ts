@@ -22,7 +22,7 @@ export interface TabPage {
 }
 
 /** What `rivulet-site.js` exports. */
-export interface SiteScript {
+export interface SiteScript extends QualityScript {
   readonly Site: new (visit: TagVisit) => TabPage;
   /** Only in `rivulet-viewer.js`, which has nothing else. */
   readonly Viewer?: new (
@@ -83,14 +83,22 @@ export class TagVisit extends Visit {
     const isViewer = this.hasPlayer && !options.manifest && !this.#hasServiceWorker && !this.ipfs;
     const loading = loadSite(scripts, isViewer ? "viewer" : "site");
     // Each would cost another round trip behind the page's own files. The engine worker finds its script in the HTTP cache.
-    for (const name of [!isViewer && this.core, "worker", options.manifest && "plugins-manifest"] as const)
-      if (name) scripts.add(scripts.linkTo(name));
+    if (!isViewer) scripts.add(scripts.linkTo("core"));
+    scripts.add(scripts.linkTo("worker"));
     // `rivulet-engine.js` may stand in for either script.
-    const [{ Site, Viewer }, quality] = await Promise.all([loading, isViewer && this.loadQuality()]);
+    const [{ Site, Viewer }, quality] = await Promise.all([loading, isViewer && this.#loadQuality()]);
     if (!(Viewer ?? Site))
       throw new RivuletError("unsupported-browser", "Serve all scripts from one release.");
     this.tabPage = Viewer && quality ? new Viewer(this, quality) : new Site(this);
     return this.tabPage.page;
+  }
+
+  /** A page that has waited has `rivulet-waiting-reports.js` already. A site need not serve that script. */
+  #loadQuality(): Promise<QualityScript> {
+    const { scripts } = this;
+    return scripts.isWhole
+      ? loadSite(scripts)
+      : scripts.load("waiting-reports").catch(() => loadSite(scripts));
   }
 
   get #hasServiceWorker(): boolean {

@@ -36,8 +36,6 @@ export class VisitState {
   /** The instance's listeners, and its end. */
   declare page: PageParts;
   hasPlayer = false;
-  /** The script with the page's half of the engine. */
-  core: "core" | "core-video" = "core";
   /** The engine is loading, or will be after a player's first frame. */
   isWanted = false;
   /** When the engine began to load, by `performance.now()`; 0 before that. */

@@ -11,7 +11,6 @@ import { pageUrl, parseUrl } from "../platform/urls.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 import type { AwakePage, PageParts } from "./awake-page.ts";
-import type { QualityScript } from "./loader.ts";
 import type { Obstacle } from "./obstacle.ts";
 import { WaitingPage, type WaitingSite } from "./presence/waiting-page.ts";
 import type { TabEnvironment } from "./shared-rivulet.ts";
@@ -32,7 +31,6 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   readonly awake: Promise<AwakePage> = this.#started.promise.then(async () => {
     await this.#checked;
     await this.#woken.promise;
-    if (this.hasPlayer) this.core = "core-video";
     return this.open();
   });
 
@@ -148,11 +146,6 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     if (!this.hasConsent || this.#explained.has(obstacle.is)) return;
     this.#explained.add(obstacle.is);
     this.scripts.load("diagnosis").then(({ explain }) => explain(obstacle, this), warnInConsole);
-  }
-
-  /** A page that has waited has this code already. */
-  protected loadQuality(): Promise<QualityScript> {
-    return this.scripts.load(this.plugins.length > 0 ? "waiting-reports" : "quality");
   }
 
   /** The engine has other ways to find a peer, or requests that wait for one. */

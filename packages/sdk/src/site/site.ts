@@ -53,7 +53,7 @@ export class Site implements TabPage {
   #joinTabs(): AwakeTab {
     const visit = this.#visit;
     return new AwakeTab(visit, {
-      loadCore: () => visit.scripts.load(visit.core),
+      loadCore: () => visit.scripts.load("core"),
       readerFor,
       watchLinks: this.#linkWatcher(),
       prefetchSite: {

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Emitter } from "#sdk/base/emitter.ts";
 import type { RivuletError } from "#sdk/base/errors.ts";
-import { failedDials } from "#sdk/client/reachability/failed-dials-plugin.ts";
 import { reachability } from "#sdk/client/reachability/plugin.ts";
 import { discoveryStage } from "#test/support/client/discovery-stage.ts";
 import { contentNo, dialNo, identity } from "../../../support/signaling/identities.ts";
@@ -26,8 +25,7 @@ function stage(t: TestContext) {
   };
   const { tracker, server, hooks } = discoveryStage(
     (discovery) => {
-      const session = { parts: { ...parts, discovery }, hooks: [] as unknown[], load: () => undefined };
-      session.hooks.push(failedDials.start?.(session as never));
+      const session = { parts: { ...parts, discovery }, hooks: [] };
       return reachability.start?.(session as never);
     },
     {

@@ -41,10 +41,13 @@ const HLS_JS = /(^|\/)hls(\.light)?(\.min)?\.js(@[^/]*)?([?#]|$)/;
 const PLAYER_SCRIPT = /(^|\/)rivulet-(hls|videojs)\.js([?#]|$)/;
 
 /** What pages load in place of `rivulet-engine.js`. */
-const PARTS = ["site", "core", "core-video", "worker"];
-/** Those of later releases. A `rivulet.js` that loads one has its name. */
-const NEWER_PARTS = ["viewer", "quality"];
-const PLUGINS = ["always", "manifest", "player", "live"].map((need) => `plugins-${need}`);
+const PARTS = ["site", "core", "worker"];
+/** Those of only some releases, by a string in their `rivulet.js`. All but `viewer` ended with 0.4.0. */
+const PARTS_BY_MARKER: Readonly<Record<string, readonly string[]>> = {
+  viewer: ["viewer"],
+  quality: ["quality"],
+  "core-video": ["core-video", "plugins-always", "plugins-manifest", "plugins-player", "plugins-live"],
+};
 
 const COPY_SCRIPTS = "Deploy all rivulet*.js files of one release, and purge them from your CDN.";
 
@@ -103,8 +106,10 @@ export async function checkScripts(
   if (players.length === 0) findings.push(missingAdapter(setup));
   const waiting = new Set(text.match(/(?<=["'`])waiting-\w+/g));
   const hasParts = commonQuery && !hasSri && !named;
-  const newer = NEWER_PARTS.filter((name) => new RegExp(`["'\`]${name}["'\`]`).test(text));
-  const parts = [...waiting, ...(hasParts ? [...PARTS, ...newer, ...PLUGINS] : [])].map(async (name) => {
+  const ofRelease = Object.entries(PARTS_BY_MARKER).flatMap(([marker, names]) =>
+    new RegExp(`["'\`]${marker}["'\`]`).test(text) ? names : [],
+  );
+  const parts = [...waiting, ...(hasParts ? [...PARTS, ...ofRelease] : [])].map(async (name) => {
     const response = await optional(load(name));
     if (response) return otherRelease(response, version);
     return warning(

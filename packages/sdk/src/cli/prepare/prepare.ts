@@ -17,7 +17,7 @@ import { outputLocation } from "../output-file.ts";
 import { isInteractive, openBar } from "../progress.ts";
 import { ORIGINALS_FOLDER, prepareSite, type SiteOptions } from "./prepare-site.ts";
 import { RETIRING_WORKER } from "./retiring-worker.ts";
-import { readScripts } from "./scripts.ts";
+import { FORMER_SCRIPTS, readScripts } from "./scripts.ts";
 import { notesOf, removalSummaryOf, summaryOf } from "./summary.ts";
 import { readTagOptions } from "./tag-options.ts";
 
@@ -100,10 +100,11 @@ export async function readSiteOptions(
   if (old?.length && !old.includes('"resources"'))
     throw new RivuletError("file-unwritable", `"${output}" is not a manifest. Rename or delete it.`);
   const scripts = new Map<string, Buffer | undefined>(await readScripts());
+  const scriptNames = [...scripts.keys(), ...FORMER_SCRIPTS];
   if (isRemoving)
-    for (const name of scripts.keys())
+    for (const name of scriptNames)
       scripts.set(name, name === "rivulet-sw.js" ? Buffer.from(RETIRING_WORKER) : undefined);
-  const names = [...scripts.keys()].flatMap((name) => [name, ...precompressedNames(name)]);
+  const names = scriptNames.flatMap((name) => [name, ...precompressedNames(name)]);
   const omit = [
     ...manifestLocations(output),
     ...[...names, ORIGINALS_FOLDER].map((name) => join(directory, name)),

@@ -9,6 +9,16 @@ const DIST_FOLDERS = ["./", "../", "../../../dist/"];
 /** Rooms, calls and shares need neither the tag nor a manifest. */
 export const SITE_SCRIPT: RegExp = /^rivulet(?!-(room|call|share-worker)\.js)(-[\w-]+)?\.js$/;
 
+/** Releases up to 0.4.0 copied these too. They stay until `--remove`, because a cached script may request them. */
+export const FORMER_SCRIPTS: readonly string[] = [
+  "checks",
+  "core-video",
+  "quality",
+  ...["always", "auth", "debug", "live", "manifest", "overlay", "player", "unreachable"].map(
+    (name) => `plugins-${name}`,
+  ),
+].map((name) => `rivulet-${name}.js`);
+
 /** This release's `rivulet.js` and the scripts that go with it, by name. */
 export async function readScripts(): Promise<ReadonlyMap<string, Buffer>> {
   const folders = DIST_FOLDERS.map((folder) => new URL(folder, import.meta.url));

@@ -44,7 +44,7 @@ const RETRY_IDLE_TIMEOUT_MS = 30 * second;
 
 /** Loads the manifests of one session. All methods throw what `loadManifestIndex` throws. */
 export class ManifestSources {
-  /** For plugins, whose scripts would otherwise repeat this code. */
+  /** For plugins. */
   readonly download = downloadManifest;
   readonly reload = loadManifest;
   readonly #parts: ManifestSourcesParts;

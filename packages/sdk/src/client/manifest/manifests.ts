@@ -35,7 +35,7 @@ export interface ManifestsPorts {
   /** How long all requests together wait for a manifest or a part, ms. */
   readonly waitMs: number;
   readonly storage: PageStorage | undefined;
-  readonly openParts: (ports: PartsPorts) => Parts | undefined;
+  readonly openParts: (ports: PartsPorts) => Parts;
 }
 
 export interface PartsPorts extends ManifestsPorts {
@@ -164,7 +164,7 @@ export class Manifests {
     named.open = open;
     this.#parts ??= this.#ports.openParts({ ...this.#ports, onChange: () => this.#changed() });
     this.#changed();
-    this.#parts?.restore(open);
+    this.#parts.restore(open);
   }
 
   #drop(open: OpenManifest): void {

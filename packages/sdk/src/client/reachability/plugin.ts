@@ -1,6 +1,7 @@
 import { PROBE } from "../../protocol/signaling/introduce.ts";
 import type { Hooks, Plugin, PluginSession } from "../plugin.ts";
 import { provided } from "../plugin.ts";
+import { diagnose, type FailedDial, peersUnreachable } from "./diagnosis.ts";
 import { DialLog } from "./dial-log.ts";
 
 export const reachability: Plugin = { start };
@@ -10,16 +11,13 @@ export const reachability: Plugin = { start };
  * discovery, which is in the page wherever the engine runs.
  */
 function start(session: PluginSession): Hooks {
-  const { parts, hooks } = session;
+  const { parts } = session;
   const { discovery } = parts;
   let log: DialLog | undefined = new DialLog({
     probe: (to, content) => discovery.introduce({ to, content, ...PROBE }),
     onFailed: (dials) => {
       stop();
-      const report = () => provided(hooks, "reportFailedDials")?.(dials);
-      const loading = session.load("unreachable");
-      if (loading) void loading.then(report);
-      else report();
+      report(dials, session);
     },
   });
   const stop = () => {
@@ -39,4 +37,17 @@ function start(session: PluginSession): Hooks {
     onEvent: ({ type }) => type === "peer-connected" && stop(),
     close: stop,
   };
+}
+
+/** Tells the page and the server why no peer could be reached. */
+function report(dials: readonly FailedDial[], { parts, hooks }: PluginSession): void {
+  const { options, environment, conditions, discovery, problem } = parts;
+  const servers = environment.iceServers?.(options.iceServers)() ?? options.iceServers;
+  const cause = diagnose(dials, {
+    urls: servers.flatMap(({ urls }) => urls),
+    relayOnly: conditions.relayOnly || options.iceTransportPolicy === "relay",
+  });
+  for (const hook of hooks) hook.onUnreachable?.(cause);
+  discovery.server?.reportUnreachable?.(cause);
+  problem(peersUnreachable(cause, provided(hooks, "nat")?.kind));
 }

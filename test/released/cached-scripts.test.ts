@@ -1,0 +1,150 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { numberedSegments, openMappedStage } from "#test/e2e/players/support/mapped-stage.ts";
+import { filesIn, plant, runCli } from "#test/support/cli/run-cli.ts";
+import { fullTest } from "#test/support/full.ts";
+import { blankPage, openStage, type Stage, type Viewer } from "#test/support/pages/stage.ts";
+import { assertRight, fetchAll, listen, waitForStats } from "#test/support/pages/visit.ts";
+import type { TestOrigin } from "#test/support/test-origin.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { type Files, fixture, missingFrom } from "./fixture.ts";
+
+/* A site has deployed today's scripts over those of 0.4.0, and a browser still has that release's `rivulet.js`. */
+
+const { scripts, engineExports } = fixture<{ scripts: Files; engineExports: string[] }>("cached-scripts");
+const FORMER = Object.keys(scripts).filter((name) => /checks|quality|core-video|plugins/.test(name));
+const SIZE = 100_000;
+/** No deadline sends a request to the origin, however busy the machine is. */
+const PATIENT = 'data-patience-ms="60000"';
+
+function released(name: string): Uint8Array {
+  return scripts[name] ?? assert.fail(`${name} is not recorded`);
+}
+
+/** Serves the released `rivulet.js` as `cached.js`, and these released scripts by their names. */
+function serveReleased(site: TestOrigin, folder: string, names: readonly string[]): void {
+  site.files.set(`${folder}cached.js`, released("rivulet.js"));
+  for (const name of names) site.files.set(folder + name, released(name));
+}
+
+/** Its `/cached.html` has the released `rivulet.js`, and its `/page.html` today's. */
+async function openSite(t: TestContext, names: readonly string[]): Promise<Stage> {
+  const stage = await openStage({ sizes: { "a.bin": SIZE } });
+  t.after(() => stage.close());
+  serveReleased(stage.origin, "/sdk/", names);
+  const html = blankPage(stage.signalUrl, PATIENT);
+  stage.origin.files.set("/page.html", Buffer.from(html));
+  stage.origin.files.set("/cached.html", Buffer.from(html.replace("/sdk/rivulet.js", "/sdk/cached.js")));
+  return stage;
+}
+
+/** A file passes from today's page to the one at `path`, and from that to another of today's. */
+async function assertPassesOn(stage: Stage, path: string): Promise<void> {
+  let previous: Viewer | undefined;
+  for (const page of ["/page.html", path, "/page.html"]) {
+    const visitor = await stage.open(page);
+    assertRight(stage, await fetchAll(visitor, ["a.bin"]));
+    if (previous) await waitForStats(visitor, ({ peerBytes }) => peerBytes === SIZE);
+    assert.deepEqual([stage.copies(), problemsOf(visitor)], [1, []]);
+    await previous?.close();
+    previous = visitor;
+  }
+}
+
+/** The warning that a page mixes two releases is expected. */
+function problemsOf(viewer: Viewer): string[] {
+  return viewer.console.filter((line) => /^\[rivulet|Error/.test(line) && !line.includes("mixes Rivulet"));
+}
+
+for (const [site, left] of [
+  ["has deleted the former scripts", []],
+  ["has left the former scripts", FORMER],
+] as const) {
+  test(`a viewer with a cached rivulet.js downloads and uploads video where the site ${site}`, async (t) => {
+    const stage = await openMappedStage(t, numberedSegments([SIZE, SIZE]));
+    serveReleased(stage.site, "/", left);
+    let previous = await stage.visit(PATIENT);
+    await stage.play(previous, [0, 1]);
+    for (const script of ["/cached.js", "/rivulet.js"]) {
+      // Lazy, so that the page wakes as a viewer's.
+      const viewer = await stage.visit(`${PATIENT} data-engine-start="lazy"`, script);
+      await stage.join(viewer);
+      stage.downloads();
+      await stage.play(viewer, [1]);
+      await waitForStats(viewer, ({ peerBytes }) => peerBytes === SIZE);
+      assert.deepEqual([stage.downloads(), problemsOf(viewer)], [[], []]);
+      await previous.close();
+      previous = viewer;
+    }
+    const wasRequested = (name: string): boolean => stage.site.log.requests(`/rivulet-${name}.js`).length > 0;
+    assert.deepEqual(["quality", "engine"].map(wasRequested), [true, left.length === 0]);
+  });
+
+  test(`a visitor with a cached rivulet.js downloads and uploads files where the site ${site}`, async (t) => {
+    const stage = await openSite(t, left);
+    await assertPassesOn(stage, "/cached.html");
+  });
+
+  fullTest(
+    `a lone viewer with a cached rivulet.js seeds what it has held where the site ${site}`,
+    async (t) => {
+      const stage = await openMappedStage(t, numberedSegments([SIZE, SIZE]));
+      serveReleased(stage.site, "/", [...left, "rivulet-waiting-reports.js"]);
+      const cached = await stage.visit("", "/cached.js");
+      await stage.play(cached, [0, 1]);
+      await waitForStats(cached, ({ originBytes }) => originBytes === 2 * SIZE);
+      const pieces = await listen(cached, "piece");
+      const current = await stage.visit(PATIENT);
+      await stage.join(current);
+      await waitFor(async () => JSON.stringify(await pieces()).includes("/1.ts"));
+      stage.downloads();
+      await stage.play(current, [1]);
+      assert.deepEqual([stage.downloads(), problemsOf(cached)], [[], []]);
+    },
+  );
+
+  fullTest(
+    `a cached rivulet.js with a player and a manifest runs today's core where the site ${site}`,
+    async (t) => {
+      const stage = await openSite(t, left);
+      const tag = blankPage(stage.signalUrl, `${PATIENT} data-consent="required"`).replace(
+        "/sdk/rivulet.js",
+        "/sdk/cached.js",
+      );
+      const player =
+        '<script>Rivulet.current.measure(document.createElement("video")); Rivulet.allow()</script>';
+      stage.origin.files.set("/player.html", Buffer.from(tag + player));
+      await assertPassesOn(stage, "/player.html");
+      // It still preloads its own core.
+      await waitFor(() => stage.origin.log.requests("/sdk/rivulet-core-video.js").length > 0);
+      assert.equal(stage.origin.log.requests("/sdk/rivulet-core.js").length, 3);
+    },
+  );
+
+  fullTest(`a cached core gets its plugins where the site ${site}`, async (t) => {
+    const stage = await openSite(t, [...left, "rivulet-site.js", "rivulet-core.js", "rivulet-worker.js"]);
+    await assertPassesOn(stage, "/cached.html");
+  });
+
+  fullTest(`a cached rivulet.js names a wrong option where the site ${site}`, async (t) => {
+    const { page } = await (await openSite(t, left)).open("/cached.html");
+    const outcome = "new Rivulet.Rivulet({ patienceMS: 1 }).ready.catch(({ message }) => message)";
+    assert.match(String(await page.evaluate(outcome)), /Did you mean `patienceMs`/);
+  });
+}
+
+test("rivulet-engine.js has its released exports", async () => {
+  const engine = await import(new URL("../../packages/sdk/dist/rivulet-engine.js", import.meta.url).href);
+  assert.deepEqual(missingFrom(Object.keys(engine), engineExports), []);
+});
+
+test("rivulet prepare leaves the former scripts in place and unlisted, and --remove deletes them", async (t) => {
+  const folder = plant(t, { ...scripts, "index.html": "<!doctype html><title>x</title>" });
+  assert.equal((await runCli(["prepare", folder, "--signal", "wss://signal.example"])).status, 0);
+  assert.deepEqual(missingFrom(filesIn(folder), FORMER), []);
+  assert.doesNotMatch(readFileSync(join(folder, "rivulet.json"), "utf8"), /rivulet-[\w-]+\.js/);
+  await runCli(["prepare", folder, "--remove"]);
+  assert.deepEqual(filesIn(folder).sort(), ["index.html", "rivulet-sw.js"]);
+});
