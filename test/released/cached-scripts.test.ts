@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { assertShared, hlsPlayer, openCdnStage } from "#test/e2e/players/support/cdn-stage.ts";
 import { numberedSegments, openMappedStage } from "#test/e2e/players/support/mapped-stage.ts";
 import { filesIn, plant, runCli } from "#test/support/cli/run-cli.ts";
 import { fullTest } from "#test/support/full.ts";
@@ -9,12 +10,14 @@ import { blankPage, openStage, type Stage, type Viewer } from "#test/support/pag
 import { assertRight, fetchAll, listen, waitForStats } from "#test/support/pages/visit.ts";
 import type { TestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+import { root } from "../../scripts/root.mjs";
 import { type Files, fixture, missingFrom } from "./fixture.ts";
 
 /* A site has deployed today's scripts over those of 0.4.0, and a browser still has that release's `rivulet.js`. */
 
 const { scripts, engineExports } = fixture<{ scripts: Files; engineExports: string[] }>("cached-scripts");
 const FORMER = Object.keys(scripts).filter((name) => /checks|quality|core-video|plugins/.test(name));
+const ENGINE = new URL("../../packages/sdk/dist/rivulet-engine.js", import.meta.url);
 const SIZE = 100_000;
 /** No deadline sends a request to the origin, however busy the machine is. */
 const PATIENT = 'data-patience-ms="60000"';
@@ -123,8 +126,23 @@ for (const [site, left] of [
     },
   );
 
+  fullTest(`hls.js plays from a peer with a cached rivulet.js where the site ${site}`, async (t) => {
+    const stage = await openCdnStage(t, { mounts: { "/hls.js/": join(root, "node_modules/hls.js") } });
+    serveReleased(stage.site, "/", left);
+    const tags =
+      '<script src="/cached.js" data-signal="wss://signal.example"></script><script src="/rivulet-hls.js"></script>';
+    const viewers = await assertShared(t, stage, () => stage.visit(tags + hlsPlayer("master.m3u8")));
+    assert.deepEqual(viewers.flatMap(problemsOf), []);
+  });
+
   fullTest(`a cached core gets its plugins where the site ${site}`, async (t) => {
-    const stage = await openSite(t, [...left, "rivulet-site.js", "rivulet-core.js", "rivulet-worker.js"]);
+    const stage = await openSite(t, left);
+    const { origin, signalUrl } = stage;
+    // In a folder of their own, because today's page must not get them.
+    serveReleased(origin, "/cache/", [...left, "rivulet-site.js", "rivulet-core.js", "rivulet-worker.js"]);
+    origin.files.set("/cache/rivulet-engine.js", readFileSync(ENGINE));
+    const html = blankPage(signalUrl, PATIENT).replace("/sdk/rivulet.js", "/cache/cached.js");
+    origin.files.set("/cached.html", Buffer.from(html));
     await assertPassesOn(stage, "/cached.html");
   });
 
@@ -136,7 +154,7 @@ for (const [site, left] of [
 }
 
 test("rivulet-engine.js has its released exports", async () => {
-  const engine = await import(new URL("../../packages/sdk/dist/rivulet-engine.js", import.meta.url).href);
+  const engine = await import(ENGINE.href);
   assert.deepEqual(missingFrom(Object.keys(engine), engineExports), []);
 });
 
