@@ -14,7 +14,13 @@ export function restoreDatabase(
 
 /** Runs in the page. */
 function restore(json: string): Promise<void> {
-  const { name, version, store, records } = JSON.parse(json, (_, value) => {
+  const {
+    name,
+    version,
+    store,
+    indexes = [],
+    records,
+  } = JSON.parse(json, (_, value) => {
     if (value?.$bytes) return Uint8Array.from(value.$bytes);
     if (value?.$map) return new Map(value.$map);
     return value?.$undefined ? undefined : value;
@@ -23,6 +29,7 @@ function restore(json: string): Promise<void> {
     const opening = indexedDB.open(name, version);
     opening.onupgradeneeded = () => {
       const created = opening.result.createObjectStore(store);
+      for (const field of indexes) created.createIndex(field, field);
       for (const [key, value] of Object.entries(records)) created.put(value, key);
     };
     opening.onsuccess = () => resolve(opening.result.close());
