@@ -9,7 +9,6 @@ import type { PlainGet } from "../http.ts";
 import { Adoption } from "../responses/adoption.ts";
 import { OriginDownloads } from "../responses/origin-downloads.ts";
 import { PageRequests } from "../responses/page-request.ts";
-import { PieceCompletion } from "../responses/piece-completion.ts";
 import { Responder } from "../responses/responder.ts";
 import type { OpenStreams } from "../responses/response.ts";
 import type { Line, LoadedSegment } from "../segments/playback.ts";
@@ -25,10 +24,7 @@ import type { ManifestSource } from "./manifest-sources.ts";
 
 export interface OpenManifestParts
   extends ManifestSource,
-    Pick<
-      SessionParts,
-      "options" | "environment" | "emitter" | "debug" | "problem" | "conditions" | "policy" | "upload"
-    > {
+    Pick<SessionParts, "options" | "environment" | "emitter" | "debug" | "problem" | "conditions"> {
   readonly engine: RunningContent;
   readonly streams: OpenStreams;
   readonly ledger: OriginLedger;
@@ -70,7 +66,6 @@ export class OpenManifest {
   readonly #lookup: Lookup;
   readonly #predictor: Predictor;
   readonly #responder: Responder;
-  readonly #completion: PieceCompletion;
   /** Problems of a whole server are reported once, not for each of its files. */
   readonly #reportedProblems = new Set<string>();
   /** The player that requested a segment last, until it pauses buffering. */
@@ -110,23 +105,6 @@ export class OpenManifest {
       engine,
       statistics,
       find: (url) => manifest.find(url),
-      onMidPiece: (piece, url) => this.#completion.add(piece, url),
-    });
-    this.#completion = new PieceCompletion({
-      geometry: manifest.geometry,
-      engine,
-      adoption: this.adoption,
-      fetch: (url, init) => environment.fetch(url, init),
-      // Only a player's own request has the viewer's login.
-      mayShare: () =>
-        parts.upload.isOn &&
-        parts.policy.seeds &&
-        !parts.options.authHeaders &&
-        parts.conditions.sharingLimit === "none",
-      onFetched: (resource, bytes) => {
-        statistics.requested(resource, "not-on-peers");
-        statistics.delivered({ resource, bytes, source: { from: "origin" } });
-      },
     });
     const track = new PlayedTrack(manifest.geometry);
     this.#responder = new Responder({
@@ -212,7 +190,7 @@ export class OpenManifest {
     if (!isCounted) {
       this.statistics.bypassed(resource, { plainBytes: bytes.byteLength, wireBytes: bytes.byteLength });
     }
-    await this.adoption.adoptFrom(resource, { url, bytes, offset });
+    await this.adoption.adoptPieces(resource, bytes, offset);
     return true;
   }
 
@@ -281,7 +259,6 @@ export class OpenManifest {
     this.requests.failAll(error);
     this.#isClosed = true;
     this.origin.close();
-    this.#completion.close();
   }
 
   /** As `stop`, while the session continues. */

@@ -15,8 +15,6 @@ interface AdoptionParts {
   readonly statistics: ManifestStatistics;
   /** The resource that the manifest lists under a URL. */
   readonly find: (url: string) => number | undefined;
-  /** Bytes from this URL began in the middle of a piece. */
-  readonly onMidPiece?: (piece: number, url: string) => void;
 }
 
 /** Verified bytes of a resource, from byte `offset` on. They must not be changed. */
@@ -41,15 +39,7 @@ export class Adoption {
   /** Verifies and stores the new pieces that these bytes complete. Returns their total size in bytes. */
   async adopt(url: string, bytes: Uint8Array, offset: number): Promise<number> {
     const resource = this.#parts.find(url);
-    return resource === undefined ? 0 : this.adoptFrom(resource, { url, bytes, offset });
-  }
-
-  /** As `adopt`, for a resource whose URL may bring the rest of a piece. */
-  adoptFrom(resource: number, { url, bytes, offset }: Unsaved): Promise<number> {
-    const { manifest, onMidPiece } = this.#parts;
-    const [first] = this.#piecesIn(resource, offset, offset + bytes.byteLength);
-    if (first !== undefined && manifest.geometry.locate(first).offset < offset) onMidPiece?.(first, url);
-    return this.adoptPieces(resource, bytes, offset);
+    return resource === undefined ? 0 : this.adoptPieces(resource, bytes, offset);
   }
 
   /** As `adopt`, for a resource. */
