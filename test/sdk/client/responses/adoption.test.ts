@@ -126,7 +126,9 @@ test("what the store has not confirmed is unsaved, and another page adopts all o
   const unsaved = closing.unsaved();
   assert.equal(unsaved.length, 9);
   assert.ok(unsaved.every(({ url }) => new URL(url).pathname === "/video.bin"));
-  assert.deepEqual(unsaved[2]?.bytes, VIDEO.subarray(2 * PIECE_BYTES, 3 * PIECE_BYTES));
+  // Pieces are hashed concurrently, so they are in any order.
+  const third = unsaved.find(({ offset }) => offset === 2 * PIECE_BYTES);
+  assert.deepEqual(third?.bytes, VIDEO.subarray(2 * PIECE_BYTES, 3 * PIECE_BYTES));
   disk.resolve();
   for (let turn = 0; turn < 100 && closing.unsaved().length > 0; turn++)
     await new Promise((resolve) => setTimeout(resolve, 20));
