@@ -34,6 +34,7 @@ const PARTS = {
 const EARLY = {
   beacon: "entries/beacon-script.ts",
   diagnosis: "page/diagnosis.ts",
+  spill: "page/presence/spill.ts",
   "waiting-reports": "client/stats/waiting-reports.ts",
 };
 export const EXTENSIONS = {

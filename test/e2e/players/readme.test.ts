@@ -69,5 +69,9 @@ test("with the README's command and tags, two viewers share a live stream", asyn
     downloads.every(({ headers }) => headers["sec-fetch-mode"]),
     "the service reads the folder, and downloads nothing",
   );
+  assert.ok(
+    downloads.every(({ headers }) => headers.origin === site.url),
+    "page and video are on two origins",
+  );
   assert.deepEqual(complaints(...viewers), []);
 });

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { MIB } from "#sdk/base/bytes.ts";
 import { SEGMENT } from "#sdk/platform/store/indexeddb-records.ts";
-import { launchFirefox } from "../../support/firefox.ts";
 import { fullTest } from "../../support/full.ts";
-import type { Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { clearHttpCache, indexEntries, records, reloadWithStore } from "./support/browser-storage.ts";
 import { complaints } from "./support/cdn-stage.ts";
 import { numberedSegments, openMappedStage } from "./support/mapped-stage.ts";
 
@@ -14,49 +12,29 @@ const SIZE = 300_000;
 const SIZES = [SIZE, SIZE, SIZE, SIZE];
 const SHARED = [1, 2, 3];
 
-/** The keys of all IndexedDB records that hold bytes. */
-const records = ({ page }: Viewer) =>
-  page.evaluate(`(async () => {
-    const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
-    const keys = [];
-    for (const { name } of await indexedDB.databases()) {
-      const database = await done(indexedDB.open(name));
-      for (const storeName of database.objectStoreNames) {
-        const store = database.transaction(storeName).objectStore(storeName);
-        const [all, values] = await Promise.all([done(store.getAllKeys()), done(store.getAll())]);
-        keys.push(...all.filter((_, at) => (values[at].byteLength ?? values[at].size) > 1000));
-      }
-      database.close();
-    }
-    return keys;
-  })()`) as Promise<string[]>;
-
 /** Alice has all four segments from the origin, and Bob the last three from her. */
 async function twoViewers(t: TestContext, cacheControl?: string) {
-  const stage = await openMappedStage(t, numberedSegments(SIZES), cacheControl);
+  const stage = await openMappedStage(t, numberedSegments(SIZES), { cacheControl });
   const [alice, bob] = [await stage.visit(), await stage.visit()];
   await stage.play(alice, [0, ...SHARED], 0);
   await stage.join(bob);
   await stage.play(bob, SHARED);
   await waitForStats(bob, ({ peerBytes }) => peerBytes === SHARED.length * SIZE);
-  await waitFor(async () => (await records(bob)).length === SHARED.length);
+  await waitFor(async () => (await records(bob)).length === SIZES.length);
+  await waitFor(async () => (await indexEntries(bob)).length === SIZES.length);
   stage.downloads();
   return { ...stage, alice, bob };
 }
 
-test("a segment is on disk once, and is not downloaded again after a seek or a reload, with or without a peer", async (t) => {
+test("a segment is one record, and is not downloaded again after a seek or a reload, with or without a peer", async (t) => {
   const { alice, bob, play, downloads, visit, join } = await twoViewers(t);
-  assert.deepEqual(await records(alice), []);
   assert.ok((await records(bob)).every((key) => key.startsWith(SEGMENT)));
   for (const viewer of [alice, bob]) await play(viewer, [0, ...SHARED], 0);
   await alice.page.close();
   await waitForStats(bob, ({ peers }) => peers.length === 0);
   await play(bob, [0, ...SHARED], 0);
 
-  await bob.page.reload();
-  await waitFor(() =>
-    bob.page.evaluate("performance.getEntriesByType('resource').some(({ name }) => /-stored/.test(name))"),
-  );
+  await reloadWithStore(bob);
   await play(bob, [0, ...SHARED], 0);
   assert.deepEqual([downloads(), (await stats(bob)).storeBytes], [[], SHARED.length * SIZE]);
 
@@ -92,27 +70,59 @@ fullTest("a new broadcast under old names replaces stale segments", async (t) =>
   await play(bob, [0, ...SHARED]);
 });
 
-for (const name of ["Chromium", "Firefox"])
+const SECOND = numberedSegments(SIZES, "second");
+const ALL = [0, ...SHARED];
+
+for (const hasEngine of [false, true]) {
+  const where = hasEngine ? "with an engine" : "without an engine";
+  const usualTest = hasEngine ? fullTest : test;
+
+  /** Bob is alone, and comes back after the owner has done something. */
+  async function returningViewer(t: TestContext) {
+    const stage = await twoViewers(t);
+    await stage.alice.page.close();
+    const reload = async () => {
+      await reloadWithStore(stage.bob);
+      if (!hasEngine) return;
+      await stage.bob.page.evaluate("Rivulet.current.ready");
+      await waitForStats(stage.bob, ({ tracker }) => tracker === "up");
+    };
+    await reload();
+    return { ...stage, reload };
+  }
+
+  usualTest(`${where}, a take-down or a re-encode shows when the HTTP cache would show it`, async (t) => {
+    const { bob, cdn, play, request, publish, reload } = await returningViewer(t);
+    publish(SECOND);
+    await play(bob, ALL, undefined, numberedSegments(SIZES));
+
+    await clearHttpCache(bob);
+    cdn.faults.set("*", { status: 404 });
+    await reload();
+    for (const number of ALL) assert.equal(await request(bob, number), 404);
+
+    cdn.faults.clear();
+    await reload();
+    await play(bob, ALL);
+  });
+
   fullTest(
-    `a lone viewer in ${name} stores nothing, and later seeds the whole video from the HTTP cache`,
+    `${where}, a viewer who has seen the new version gets no old segment from the HTTP cache`,
     async (t) => {
-      const all = Array.from({ length: 16 }, (_, number) => number);
-      const { visit, join, play, downloads } = await openMappedStage(
-        t,
-        numberedSegments(all.map(() => 2 * MIB)),
-      );
-      const firefox = name === "Firefox" ? await launchFirefox() : undefined;
-      t.after(() => firefox?.close());
-      const alice = await visit("", undefined, firefox?.browser);
-      await play(alice, all, 0);
-      assert.deepEqual(await alice.page.evaluate("Promise.all([indexedDB.databases(), caches.keys()])"), [
-        [],
-        [],
-      ]);
-      downloads();
-      const bob = await visit();
-      await join(bob);
-      await play(bob, all.slice(1));
-      assert.deepEqual([downloads(), await records(alice)], [[0], []]);
+      const { bob, play, publish } = await returningViewer(t);
+      publish(SECOND);
+      await play(bob, [2, 3, 0, 1], 0);
     },
   );
+
+  fullTest(`${where}, nothing stored is played after Clear-Site-Data`, async (t) => {
+    const { bob, site, play, publish } = await returningViewer(t);
+    await play(bob, ALL);
+    publish(SECOND);
+    site.faults.set("/logout", { status: 200, headers: { "Clear-Site-Data": '"storage"' } });
+    await bob.page.evaluate("fetch('/logout').then(() => undefined)");
+    await clearHttpCache(bob);
+    assert.deepEqual(await records(bob), []);
+    await play(bob, ALL, 0);
+  });
+}

@@ -47,7 +47,11 @@ export interface Stage {
    * A page in a browser context of its own: own cache, own storage. `prepare` may change the page before it loads.
    * The context is one of the test file's Chromium, or of the `browser` that is given.
    */
-  open(path?: string, prepare?: (page: Page) => Promise<void>, browser?: Browser): Promise<Viewer>;
+  open(
+    path?: string,
+    prepare?: (page: Page) => Promise<void>,
+    browser?: Browser | BrowserContext,
+  ): Promise<Viewer>;
   /** Bytes of the assets that left the origin, and how many copies of them that is. */
   originBytes(): number;
   copies(): number;
@@ -151,8 +155,8 @@ export async function openStage(options: StageOptions): Promise<Stage> {
       origin.files.set("/rivulet.json", await manifest());
     },
     async open(path = "/page.html", prepare, browser = chromium.browser) {
-      const context = await browser.createBrowserContext();
-      contexts.add(context);
+      const context = "createBrowserContext" in browser ? await browser.createBrowserContext() : browser;
+      if (context !== browser) contexts.add(context);
       const { page, consoleLines } = await watchedPage(context, prepare);
       await page.goto(origin.url + path);
       return { page, context, console: consoleLines, close: () => context.close() };

@@ -2,6 +2,7 @@ import type { Random } from "../base/random.ts";
 import type { Hasher, Tracker, Transport } from "../engine/ports.ts";
 import { browserConditions, type ConditionPolicy, type Conditions } from "../platform/conditions.ts";
 import { type Identity, mathRandom, randomBytes, webCryptoSha256 } from "../platform/crypto.ts";
+import { canReadHttpCache } from "../platform/origin/http-cache.ts";
 import { FetchOrigin } from "../platform/origin/origin.ts";
 import type { Origin } from "../platform/origin/port.ts";
 import { openSegmentIndex, type SegmentIndex } from "../platform/store/segment-index.ts";
@@ -48,8 +49,8 @@ export interface Environment {
   readonly storage?: PageStorage | undefined;
   /** Undefined: segments are not indexed for the next page. */
   readonly segmentIndex?: SegmentIndex | undefined;
-  /** Which of the origin's responses the HTTP cache keeps. Undefined: there is none. */
-  readonly httpCache?: "whole" | "ranges" | undefined;
+  /** Undefined: there is no HTTP cache. */
+  readonly canReadHttpCache?: typeof canReadHttpCache | undefined;
   /** In place of the browser's probe. */
   readonly probeNat?: typeof probeNat | undefined;
   /** Undefined: the bundle's. */
@@ -94,7 +95,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     bandwidthHistory: browserBandwidthHistory,
     storage: pageStorage,
     segmentIndex: openSegmentIndex(),
-    httpCache: globalThis.navigator && "userAgentData" in navigator ? "ranges" : "whole",
+    canReadHttpCache,
     worker: (url) => (url ? startWorker(url) : undefined),
     conditions: (policy) => browserConditions(policy),
     iceServers: (own) => ice.after(own),

@@ -44,6 +44,8 @@ export interface PluginSession {
   readonly ledger: OriginLedger;
   readonly sharing: Sharing;
   readonly stats: RivuletStats;
+  /** See `Rivulet.keep`. */
+  keep(segment: LoadedSegment): Promise<void>;
   /** A further set of manifests, which list nothing for the page. */
   privateManifests(sources: ManifestSources): Manifests;
 }

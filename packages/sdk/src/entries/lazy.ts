@@ -22,6 +22,7 @@ export * from "./common-exports.ts";
 const IMPORTS: { readonly [Name in keyof Modules]: () => Promise<Modules[Name]> } = {
   core: () => import("./core-script.ts"),
   worker: () => import("./worker-script.ts"),
+  spill: () => import("../page/presence/spill.ts"),
   stored: () => import("../page/stored-segments.ts"),
   diagnosis: () => import("../page/diagnosis.ts"),
   "waiting-reports": () => import("../client/stats/waiting-reports.ts"),

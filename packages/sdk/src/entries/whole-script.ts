@@ -13,4 +13,5 @@ declare const BUILT_HASHES: string;
 
 /** See `BuiltScripts`. */
 export const hashes: Readonly<Record<string, string>> = JSON.parse(BUILT_HASHES);
+export { openSpill } from "../page/presence/spill.ts";
 export { serveStored } from "../page/stored-segments.ts";

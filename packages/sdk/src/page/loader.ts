@@ -17,6 +17,7 @@ export type QualityScript = Pick<typeof import("../client/quality/page-quality.t
 export interface Modules extends Record<ExtensionName, unknown> {
   readonly core: Core;
   readonly worker: Awaited<ReturnType<LoadWorkerScript>>;
+  readonly spill: typeof import("./presence/spill.ts");
   readonly stored: typeof import("./stored-segments.ts");
   readonly diagnosis: typeof import("./diagnosis.ts");
   readonly "waiting-reports": QualityScript & { readonly start: StartWaiting };

@@ -11,7 +11,7 @@ export type TagScript = "site" | "viewer" | "beacon" | "native" | "panel";
 type Scripts = Modules & Record<TagScript, unknown>;
 
 /** Those that `rivulet-engine.js` contains too. */
-const PART = /^(site|viewer|core|worker|beacon|stored|diagnosis)/;
+const PART = /^(site|viewer|core|worker|beacon|stored|spill|diagnosis)/;
 
 export interface BuiltScripts {
   /** For each script's URL. It changes with their contents, so that no cache mixes two releases. */

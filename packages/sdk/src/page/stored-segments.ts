@@ -1,70 +1,145 @@
-// `rivulet-stored.js`, for a returning viewer. What peers have sent is not in the HTTP cache, and a lone page has no engine.
+// For a returning viewer. What peers have sent is not in the HTTP cache, and a lone page has no engine.
 
 import { equalBytes, toHex } from "../base/bytes.ts";
+import { dropOldest } from "../base/drop-oldest.ts";
 import { plainGet } from "../client/http.ts";
 import type { GivenOptions } from "../client/options.ts";
+import { pageStorage } from "../client/page-storage.ts";
 import { mayStore } from "../client/policy/may-store.ts";
-import { planResponse, respond } from "../client/responses/response.ts";
-import { asRange, rangeOf } from "../client/segments/byte-ranges.ts";
+import { type ByteRange, planResponse, respond } from "../client/responses/response.ts";
+import { asRange, rangeAt, rangeOf } from "../client/segments/byte-ranges.ts";
+import { canonicalNames, playlistOrFolder } from "../client/segments/canonical-names.ts";
 import { hashFile } from "../client/segments/file-hashes.ts";
-import type { KeptDetails, RivuletRequestInit } from "../client/segments/playback.ts";
-import { keyOfSegment } from "../client/segments/played-segment.ts";
+import type { Playback, RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
+import { fetchAndCopy } from "../client/segments/segment-copy.ts";
+import { type GroupedSegment, TitleIndex } from "../client/segments/title-index.ts";
+import { withoutNumber } from "../client/segments/tracks.ts";
 import type { Account } from "../client/stats/account.ts";
+import type { WaitingPresence } from "../client/waiting-plugin.ts";
+import type { FileHashes } from "../content/manifest.ts";
 import { withoutPlayerParameters } from "../content/stream-urls.ts";
 import { sha256 } from "../platform/crypto.ts";
+import { marked } from "../platform/origin/mark.ts";
 import { SEGMENT } from "../platform/store/indexeddb-records.ts";
 import { readPieces } from "../platform/store/listed-files.ts";
-import { isFresh, openSegmentIndex } from "../platform/store/segment-index.ts";
+import { openSegmentIndex } from "../platform/store/segment-index.ts";
 import { resultWithin } from "../platform/timers.ts";
+import type { ManifestServiceInfo } from "../protocol/signaling/index.ts";
+import type { HeldSegment, HeldSegments } from "./presence/held-segments.ts";
 
 export { VERSION as version } from "../base/version.ts";
 
-/** A busy disk delays a segment by no more than this for its lookup, and then for its bytes. */
-const LOOKUP_MS = 100;
+/** A busy disk delays a segment's bytes by no more than this. */
 const READ_MS = 1000;
+const MAX_TITLES = 8;
 
-/** See `VisitState`. */
+/** See `Visit`. */
 interface StoredVisit {
   readonly options: GivenOptions;
   readonly account: Account;
-  readonly held: { add(url: string, body: Uint8Array, details: KeptDetails): unknown };
+  readonly held: Pick<HeldSegments, "latest" | "add">;
+  readonly waiting: { readonly presence: Pick<WaitingPresence, "welcome"> } | undefined;
   onHeld: (() => void) | undefined;
   stored: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
+  hold(url: string, bytes: Uint8Array, details: SegmentDetails): void;
+  bypassed(bytes: number): void;
 }
 
-/** Serves fresh segments from the store. */
+/** Serves segments from the store, once one that the player has loaded itself shows that their title is unchanged. */
 export function serveStored(visit: StoredVisit): void {
   if (!mayStore(visit.options)) return;
-  const index = openSegmentIndex();
-  const titles = new Set<string | undefined>();
-  // Opens both databases before the first request.
-  Promise.all([index.get(""), readPieces([])]).catch(Boolean);
-
-  const read = async (url: string, init: RivuletRequestInit) => {
-    const request = plainGet(url, init, url);
-    const { playback } = init;
-    const range = rangeOf(request?.range ?? null);
-    if (!request || (request.range && !range) || playback?.live) return undefined;
-    const key = keyOfSegment({ url: withoutPlayerParameters(url), range });
-    const segment = await resultWithin(LOOKUP_MS, index.get(key));
-    if (!segment || segment.cachedAs || !isFresh(segment, init)) return undefined;
-    const { file } = segment;
-    const [bytes] = (await resultWithin(READ_MS, readPieces([SEGMENT + toHex(file.root)]))) ?? [];
-    const plan = planResponse(file, null);
-    if (!bytes || !plan || !equalBytes((await hashFile(bytes, sha256)).root, file.root)) return undefined;
-    visit.account.add("storeBytes", bytes.byteLength);
-    // An engine that comes later then seeds the title.
-    if (!titles.has(playback?.playlist)) visit.held.add(url, new Uint8Array(), { playback, isCounted: true });
-    titles.add(playback?.playlist);
-    visit.onHeld?.();
-    const response = respond(new Response(bytes as BodyInit).body as ReadableStream<Uint8Array>, plan, {
-      url,
-    });
-    return range ? asRange(response, url, range) : response;
-  };
+  const reader = new StoredReader(visit);
   visit.stored = async (url, init) => {
-    const response = await read(url, init).catch(() => undefined);
+    const response = await reader.fetch(url, init);
     init.signal?.throwIfAborted();
     return response;
   };
+}
+
+class StoredReader {
+  readonly #visit: StoredVisit;
+  readonly #lasting = { index: openSegmentIndex(), storage: pageStorage };
+  readonly #titles = new Map<string, TitleIndex>();
+  readonly #compared = new WeakSet<HeldSegment>();
+  readonly #servedTracks = new Set<string>();
+  #service: ManifestServiceInfo | undefined;
+
+  constructor(visit: StoredVisit) {
+    this.#visit = visit;
+    // Opens both databases before the first request.
+    Promise.all([this.#lasting.index.get(""), readPieces([])]).catch(() => undefined);
+  }
+
+  async fetch(url: string, init: RivuletRequestInit): Promise<Response | undefined> {
+    const visit = this.#visit;
+    const { playback } = init;
+    const request = plainGet(url, init, url);
+    const range = rangeOf(request?.range ?? null);
+    if (!request || (request.range && !range) || playback?.live) return undefined;
+    this.#compareHeld();
+    const reuse = await this.#indexOf(url, playback).request(segmentOf(url, range, playback), request);
+    if (reuse?.by === "revalidation")
+      return fetchAndCopy(
+        marked(url),
+        { ...init, cache: "no-cache", ownLoader: undefined },
+        (bytes, details) => visit.hold(url, bytes, details),
+        (bytes) => visit.bypassed(bytes),
+      );
+    if (reuse?.by !== "store") return undefined;
+    const response = await readSegment(reuse.entry.file, url).catch(() => undefined);
+    if (!response) return undefined;
+    visit.account.add("storeBytes", reuse.entry.file.sizeBytes);
+    // An engine that comes later then seeds the track.
+    if (!this.#servedTracks.has(withoutNumber(url)))
+      visit.held.add(url, new Uint8Array(), { playback, isCounted: true });
+    this.#servedTracks.add(withoutNumber(url));
+    visit.onHeld?.();
+    return range ? asRange(response, url, range) : response;
+  }
+
+  #compareHeld(): void {
+    for (const held of this.#visit.held.latest) {
+      const { url, body, sizeBytes, details } = held;
+      const { playback, offset, headers } = details;
+      if (this.#compared.has(held) || !(body instanceof Uint8Array) || !sizeBytes || playback?.live) continue;
+      this.#compared.add(held);
+      void this.#indexOf(url, playback).compare(
+        segmentOf(url, rangeAt(offset, sizeBytes), playback),
+        async () => ({
+          file: await hashFile(body, sha256),
+          lastModified: new Headers(headers).get("last-modified"),
+        }),
+      );
+    }
+  }
+
+  #indexOf(url: string, playback: Playback | undefined): TitleIndex {
+    const { options, waiting } = this.#visit;
+    const service = waiting?.presence.welcome?.manifests;
+    // The server's rules can change the segments' names.
+    if (service && !this.#service && service.ignoreQuery.length + service.ignorePath.length > 0)
+      this.#titles.clear();
+    this.#service ??= service;
+    const names = canonicalNames(playlistOrFolder(url, playback), this.#service, options);
+    const index =
+      this.#titles.get(names.title) ?? new TitleIndex({ names, hasher: sha256, lasting: this.#lasting });
+    dropOldest(this.#titles.set(names.title, index), MAX_TITLES);
+    return index;
+  }
+}
+
+function segmentOf(
+  url: string,
+  range: ByteRange | undefined,
+  playback: Playback | undefined,
+): GroupedSegment {
+  return { url: withoutPlayerParameters(url), range, group: `${playback?.group ?? ""}` };
+}
+
+/** Undefined for one that is missing or damaged. */
+async function readSegment(file: FileHashes, url: string): Promise<Response | undefined> {
+  const [bytes] = (await resultWithin(READ_MS, readPieces([SEGMENT + toHex(file.root)]))) ?? [];
+  const plan = planResponse(file, null);
+  if (!bytes || !plan || !equalBytes((await hashFile(bytes, sha256)).root, file.root)) return undefined;
+  return respond(new Response(bytes as BodyInit).body as ReadableStream<Uint8Array>, plan, { url });
 }

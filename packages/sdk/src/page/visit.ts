@@ -12,6 +12,7 @@ import { webRtcSupported } from "../platform/webrtc/support.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 import type { AwakePage, PageParts } from "./awake-page.ts";
 import type { Obstacle } from "./obstacle.ts";
+import type { Spill } from "./presence/held-segments.ts";
 import { WaitingPage, type WaitingSite } from "./presence/waiting-page.ts";
 import type { TabEnvironment } from "./shared-rivulet.ts";
 import { VisitState } from "./visit-state.ts";
@@ -26,6 +27,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   #aheadMs = 0;
   /** Rejects where the browser or the options let the page share nothing. */
   #checked: Promise<unknown> | undefined;
+  #spilling: Promise<Spill> | undefined;
   readonly #explained = new Set<Obstacle["is"]>();
   /** Resolves when the page has loaded more than its first script. */
   readonly awake: Promise<AwakePage> = this.#started.promise.then(async () => {
@@ -113,7 +115,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     // Scripts from another host take nothing from a full origin, and only the engine can relieve that.
     if (this.scriptUrl?.startsWith(`${parseUrl(url, "")?.origin}/`))
       this.#aheadMs = engineBufferMs(bytes.byteLength, details.timing?.bodyMs ?? 0);
-    this.#count("too-early", this.held.add(url, bytes, details, this.waiting?.presence.seeds));
+    this.#count("too-early", this.held.add(url, bytes, details, this.#spill));
     this.onHeld?.();
   }
 
@@ -155,6 +157,16 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     return Boolean(
       options.authHeaders || options.superPeers?.length || options.gateways?.length || fixedWaitMs(options),
     );
+  }
+
+  /** Undefined while no peer could get this page's segments. */
+  get #spill(): Spill | undefined {
+    const { presence, swarms } = this.waiting ?? {};
+    if (!presence?.seeds || !swarms?.title || swarms.isUnlisted) return undefined;
+    return async (segment, body) => {
+      this.#spilling ??= this.scripts.load("spill").then(({ openSpill }) => openSpill(this, swarms));
+      return (await this.#spilling)(segment, body);
+    };
   }
 
   get #isLazy(): boolean {

@@ -3,7 +3,6 @@ import { type Bitfield, emptyBitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import type { Engine, PeerReport } from "../engine/engine.ts";
 import type { Input } from "../engine/io.ts";
-import type { CachedRequest } from "../platform/store/segment-index.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
 import type { StoredSegments } from "./stored-segments.ts";
 import type { SaveQueue, VerifiedPieces } from "./verified-pieces.ts";
@@ -25,10 +24,10 @@ export interface RunningContent {
    */
   adopt(piece: number, bytes: Uint8Array): Promise<boolean>;
   /**
-   * Keeps a video segment beyond the memory cache. With `cachedAs` the HTTP cache has it, and it is offered to peers from there.
+   * Keeps a video segment beyond the memory cache. With `cachedUrl` the HTTP cache has it, and it is offered to peers from there.
    * Otherwise its pieces are stored as one record, if the engine has them all.
    */
-  keepSegment(resource: number, cachedAs?: CachedRequest): void;
+  keepSegment(resource: number, cachedUrl?: string): void;
   /** Leaves the swarm. The store keeps the pieces. */
   close(): void;
 }
@@ -86,11 +85,11 @@ export function localContent(parts: LocalContentParts) {
       await pieces.unsaved.room();
       return true;
     },
-    keepSegment(resource: number, cachedAs?: CachedRequest): void {
+    keepSegment(resource: number, cachedUrl?: string): void {
       if (!geometry.hasResource(resource)) return;
-      if (!cachedAs)
+      if (!cachedUrl)
         return void segments.save(resource, (piece) => pieces.read(piece)).catch(() => undefined);
-      segments.addCached(resource, cachedAs);
+      segments.addCached(resource, cachedUrl);
       for (const piece of piecesIn(geometry.piecesOf(resource))) input({ type: "found", content, piece });
     },
     close(): void {

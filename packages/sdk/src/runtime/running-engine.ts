@@ -7,7 +7,6 @@ import type { Input, WantId } from "../engine/io.ts";
 import type { EngineOptions } from "../engine/options.ts";
 import type { Hasher, PieceStore, Transport } from "../engine/ports.ts";
 import { hasGzip } from "../platform/gzip.ts";
-import { HttpCacheReader } from "../platform/origin/http-cache-reader.ts";
 import type { PeerPlatform } from "../platform/peer-platform.ts";
 import { LiveStore } from "../platform/store/live.ts";
 import { MemoryStore } from "../platform/store/memory.ts";
@@ -86,7 +85,6 @@ export class LocalEngine implements RunningEngine {
   /** The latest pieces of segments that are stored whole. */
   readonly #recentStore: PieceStore;
   readonly #segmentReads: SegmentReads;
-  readonly #httpCache = new HttpCacheReader();
 
   constructor(parts: LocalEngineParts, settings: EngineSettings, listener: EngineListener) {
     const { transport } = parts;
@@ -125,12 +123,12 @@ export class LocalEngine implements RunningEngine {
   async load(content: ContentId, geometry: Geometry): Promise<LocalContent> {
     const { store, hasDisk, hasher, maxHeldBytes } = this.#parts;
     const { isBroadcast, isPrivate } = geometry;
-    const disk = hasDisk && isPrivate && !isBroadcast ? await store : undefined;
-    const memory = isBroadcast ? this.#liveStore : disk && this.#recentStore;
+    // A page without an engine stores whole segments, also those that a manifest lists.
+    const disk = hasDisk && !isBroadcast ? await store : undefined;
+    const memory = isBroadcast ? this.#liveStore : isPrivate && disk && this.#recentStore;
     const segments = new StoredSegments({
       geometry,
       disk,
-      httpCache: this.#httpCache,
       reads: this.#segmentReads,
     });
     const pieces = new VerifiedPieces({

@@ -3,15 +3,13 @@ import { concatBytes, toHex } from "../base/bytes.ts";
 import type { Geometry } from "../content/geometry.ts";
 import type { Resource } from "../content/manifest.ts";
 import type { PieceStore } from "../engine/ports.ts";
-import type { HttpCacheReader } from "../platform/origin/http-cache-reader.ts";
+import { readHttpCache } from "../platform/origin/http-cache.ts";
 import { SEGMENT } from "../platform/store/indexeddb-records.ts";
-import type { CachedRequest } from "../platform/store/segment-index.ts";
 
 interface StoredSegmentsParts {
   readonly geometry: Geometry;
   /** Undefined where segments are not stored whole. */
   readonly disk: PieceStore | undefined;
-  readonly httpCache: Pick<HttpCacheReader, "read">;
   readonly reads: SegmentReads;
 }
 
@@ -22,20 +20,20 @@ export type SegmentReads = ByteCache<
 >;
 
 /**
- * The whole segments of one content on disk. Each is there once: in the HTTP cache if the origin has sent it, or else as
- * one record of the store. Pieces that 0.3.0 stored one by one, under their `name`, are read too. Nothing here is verified.
+ * The whole segments of one content on disk. Each is one record of the store, or in the HTTP cache where the page can
+ * read that. Pieces that 0.3.0 stored one by one, under their `name`, are read too. Nothing here is verified.
  */
 export class StoredSegments {
   readonly #parts: StoredSegmentsParts;
-  readonly #cached = new WeakMap<Resource, CachedRequest>();
+  readonly #cached = new WeakMap<Resource, string>();
 
   constructor(parts: StoredSegmentsParts) {
     this.#parts = parts;
   }
 
-  /** The HTTP cache has the response to this request. */
-  addCached(resource: number, request: CachedRequest): void {
-    this.#cached.set(this.#parts.geometry.resource(resource), request);
+  /** The HTTP cache has the response for this URL. */
+  addCached(resource: number, url: string): void {
+    this.#cached.set(this.#parts.geometry.resource(resource), url);
   }
 
   /** `read`: gives a verified piece. */
@@ -81,9 +79,8 @@ export class StoredSegments {
   }
 
   async #readWhole(file: Resource, key: string): Promise<Uint8Array | undefined> {
-    const { disk, httpCache } = this.#parts;
-    const request = this.#cached.get(file);
-    return (await disk?.get(key)) ?? (request && httpCache.read(request, file.sizeBytes));
+    const url = this.#cached.get(file);
+    return (await this.#parts.disk?.get(key)) ?? (url ? readHttpCache(url) : undefined);
   }
 
   #fileOf(piece: number): Resource {

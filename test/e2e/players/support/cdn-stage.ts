@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
-import type { Browser } from "puppeteer-core";
+import type { Browser, BrowserContext } from "puppeteer-core";
 import { holdResponses } from "../../../support/hold-responses.ts";
 import { openStage, type Stage, type Viewer } from "../../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../../support/pages/visit.ts";
@@ -21,7 +21,7 @@ export interface CdnStage extends Stage {
   /** Replaces the documentation's hosts with the stage's. */
   local(code: string): string;
   /** Opens a page of the site that has this body. */
-  visit(body: string, browser?: Browser): Promise<Viewer>;
+  visit(body: string, browser?: Browser | BrowserContext): Promise<Viewer>;
   /** The bytes of media that the CDN has sent. */
   sentBytes(): number;
 }

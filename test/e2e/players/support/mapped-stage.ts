@@ -4,7 +4,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import type { Browser } from "puppeteer-core";
+import type { Browser, BrowserContext } from "puppeteer-core";
 import type { Viewer } from "../../../support/pages/stage.ts";
 import { waitForStats } from "../../../support/pages/visit.ts";
 import { runningServer } from "../../../support/signaling/running-server.ts";
@@ -22,7 +22,10 @@ export function numberedSegments(sizes: readonly number[], version = ""): Uint8A
 export async function openMappedStage(
   t: TestContext,
   first: readonly Uint8Array[],
-  cacheControl = "max-age=3600",
+  {
+    cacheControl = "max-age=3600",
+    isSameOrigin = false,
+  }: { cacheControl?: string | undefined; isSameOrigin?: boolean } = {},
 ) {
   const folder = mkdtempSync(join(tmpdir(), "rivulet-video-"));
   let segments = first;
@@ -31,21 +34,33 @@ export async function openMappedStage(
     for (const [at, bytes] of next.entries()) writeFileSync(join(folder, `${at}.ts`), bytes);
   };
   publish(first);
-  const cdn = await startTestOrigin({ mounts: { "/video/": folder }, cacheControl });
-  t.after(() => cdn.close());
-  const stage = await openCdnStage(t, { mounts: {}, files: {}, playlists: {} });
+  const mounts = { "/video/": folder };
+  const stage = await openCdnStage(t, { mounts, files: {}, playlists: {} });
+  const cdn = isSameOrigin ? stage.site : await startTestOrigin({ mounts, cacheControl });
+  if (!isSameOrigin) t.after(() => cdn.close());
   const server = await runningServer(t, { originMap: [`${cdn.url}/video/=${folder}`] });
 
-  /** Checks each segment's bytes. */
-  async function play({ page }: Viewer, numbers: readonly number[], dueInMs = 60_000): Promise<void> {
+  /** The page's global `signature` is the URL's query. Resolves with the body's hash, or with an error's status. */
+  function request({ page }: Viewer, number: number, dueInMs = 60_000): Promise<unknown> {
     const playback = JSON.stringify({ dueInMs, playlist: `${cdn.url}/video/index.m3u8` });
+    return page.evaluate(`Rivulet.current
+      .fetch("${cdn.url}/video/${number}.ts" + (globalThis.signature ?? ""), { playback: ${playback} })
+      .then(async (response) => {
+        const hash = await crypto.subtle.digest("SHA-256", await response.arrayBuffer());
+        return response.ok ? btoa(String.fromCharCode(...new Uint8Array(hash))) : response.status;
+      })`);
+  }
+
+  /** Checks each segment's bytes. */
+  async function play(
+    viewer: Viewer,
+    numbers: readonly number[],
+    dueInMs = 60_000,
+    version = segments,
+  ): Promise<void> {
     for (const number of numbers) {
-      const got = await page.evaluate(`Rivulet.current
-        .fetch("${cdn.url}/video/${number}.ts", { playback: ${playback} })
-        .then((response) => response.arrayBuffer())
-        .then((bytes) => crypto.subtle.digest("SHA-256", bytes))
-        .then((hash) => btoa(String.fromCharCode(...new Uint8Array(hash))))`);
-      const hash = createHash("sha256").update(segments[number] ?? "");
+      const got = await request(viewer, number, dueInMs);
+      const hash = createHash("sha256").update(version[number] ?? "");
       assert.equal(got, hash.digest("base64"), `the bytes of segment ${number}`);
     }
   }
@@ -55,8 +70,9 @@ export async function openMappedStage(
     site: stage.site,
     server,
     publish,
+    request,
     play,
-    visit: (attributes = "", script = "/rivulet.js", browser?: Browser) =>
+    visit: (attributes = "", script = "/rivulet.js", browser?: Browser | BrowserContext) =>
       stage.visit(`<script src="${script}" data-signal="${server.url}" ${attributes}></script>`, browser),
     /** Loads a segment from the origin, and waits for a peer. */
     async join(viewer: Viewer, number = 0): Promise<void> {
@@ -66,7 +82,7 @@ export async function openMappedStage(
     },
     /** The numbers of the segments that the CDN has sent since the last call. */
     downloads(): number[] {
-      const sent = cdn.log.requests().filter(({ bytes }) => bytes > 0);
+      const sent = cdn.log.requests().filter(({ path, bytes }) => path.endsWith(".ts") && bytes > 0);
       cdn.log.reset();
       return sent.map(({ path }) => Number(/(\d+)\.ts/.exec(path)?.[1]));
     },

@@ -12,16 +12,19 @@ import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "#test/support/c
 import { storeFolder } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
-/* These viewers have no HTTP cache, so the store keeps every segment. */
+/* These viewers have no HTTP cache. */
 
 const FILM = "/film/index.m3u8";
+
+const signed = (segments: readonly TestSegment[], token: string) =>
+  segments.map((segment) => ({ ...segment, path: `${segment.path}?token=${token}` }));
 
 async function openBrowser(t: TestContext, cacheControl: string) {
   const folder = storeFolder(t);
   const mapped = (origin: string) => ({ originMap: [`${origin}/film/=${folder}`] });
   const site = await openStreamSite(t, mapped, { cacheControl });
-  function film(count?: number): TestSegment[] {
-    const segments = site.film("/film", count);
+  function film(count?: number, name?: (number: number) => string): TestSegment[] {
+    const segments = site.film("/film", count, name);
     for (const { path, bytes } of segments) writeFileSync(join(folder, basename(path)), bytes);
     return segments;
   }
@@ -42,7 +45,7 @@ async function openBrowser(t: TestContext, cacheControl: string) {
   return { ...site, film, store, index, open, visit };
 }
 
-test("a reload takes fresh segments from the store without any request, and each is one record", async (t) => {
+test("once the first segment matches, a reload takes the others from the store without any request, and each is one record", async (t) => {
   const { film, visit, copies, store, open } = await openBrowser(t, "max-age=3600");
   const segments = film();
   const first = open();
@@ -84,6 +87,58 @@ test("a page seeds what an earlier page has stored, without playing it again", a
   const bob = viewer();
   await bob.follow(FILM, segments);
   assert.equal(bob.rivulet.stats.peerBytes, 7 * SEGMENT_BYTES);
+});
+
+test("a page offers only the stored renditions that the origin gives its own user", async (t) => {
+  const { film, viewer, store, index, open, origin } = await openBrowser(t, "max-age=3600");
+  const [sd, hd] = [film(4, (n) => `seg-${n}-v1.ts`), film(4, (n) => `seg-${n}-v2.ts`)];
+  const subscriber = open();
+  await subscriber.load(FILM, signed([...sd, ...hd], "subscriber"));
+  await waitFor(() => store.pieces.size === 8 && index.segments.size === 8);
+  await subscriber.rivulet.destroy();
+  assert.doesNotMatch(JSON.stringify([...index.segments]), /subscriber/);
+
+  const guest = open();
+  await guest.load(FILM, signed(sd.slice(0, 1), "guest"));
+  origin.faults.set("/film/seg-1-v2.ts", { status: 403 });
+  const playback = { dueInMs: 60_000, playlist: origin.url + FILM };
+  assert.equal((await guest.rivulet.fetch("/film/seg-1-v2.ts?token=guest", { playback })).status, 403);
+  origin.faults.clear();
+  const bob = viewer();
+  await bob.follow(FILM, sd);
+  await bob.play(FILM, hd, 2000);
+  assert.equal(bob.rivulet.stats.peerBytes, 3 * SEGMENT_BYTES);
+});
+
+test("with a new signature, the service's hashes allow the stored segments", async (t) => {
+  const { film, visit } = await openBrowser(t, "no-cache");
+  const segments = film();
+  await visit(signed(segments, "monday"));
+  assert.deepEqual(await visit(signed(segments, "tuesday")), { stored: 7, hasAsked: true });
+});
+
+test("segments that the browser has evicted come from a peer when they are played again", async (t) => {
+  const { film, viewer, store, open } = await openBrowser(t, "max-age=3600");
+  const segments = film(4);
+  const first = open();
+  await first.load(FILM, segments);
+  await waitFor(() => store.pieces.size === segments.length);
+  await first.rivulet.destroy();
+  for (const key of [...store.pieces.keys()]) await store.delete(key);
+  await viewer().load(FILM, segments);
+  const second = open();
+  await second.follow(FILM, segments);
+  assert.equal(second.rivulet.stats.peerBytes, 3 * SEGMENT_BYTES);
+});
+
+test("a viewer who does not upload stores no copy of the origin's segments", async (t) => {
+  const { film, store, index, open } = await openBrowser(t, "max-age=3600");
+  const { rivulet, load } = open();
+  rivulet.setUpload(false);
+  await load(FILM, film(3));
+  await waitFor(() => index.segments.size === 3);
+  await rivulet.destroy();
+  assert.equal(store.pieces.size, 0);
 });
 
 test("a damaged record is replaced from the origin", async (t) => {

@@ -5,7 +5,6 @@ import { second } from "../../base/time.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { Input } from "../../engine/io.ts";
 import { mathRandom, randomBytes, webCryptoSha256 } from "../../platform/crypto.ts";
-import type { CachedRequest } from "../../platform/store/segment-index.ts";
 import { type FromPagePeers, WorkerTransport } from "../../platform/webrtc/handed-over.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { AfterPage, Delivery, PageEffect } from "../../runtime/engine-runner.ts";
@@ -141,8 +140,8 @@ export class EngineHost {
     open?.pieces.used(pieces.filter((piece) => open.geometry.has(piece)));
   }
 
-  keepSegment(content: ContentId, resource: number, cachedAs: CachedRequest | undefined): void {
-    this.#engine?.contents.get(content)?.keepSegment(resource, cachedAs);
+  keepSegment(content: ContentId, resource: number, cachedUrl: string | undefined): void {
+    this.#engine?.contents.get(content)?.keepSegment(resource, cachedUrl);
   }
 
   dialFailed(peer: PeerId, dial: DialId): void {

@@ -2,7 +2,6 @@ import type { ContentId } from "../../base/ids.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import type { PeerReport } from "../../engine/engine.ts";
 import type { Input } from "../../engine/io.ts";
-import type { CachedRequest } from "../../platform/store/segment-index.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import type { EngineHost } from "./engine-host.ts";
@@ -86,8 +85,8 @@ export class WorkerContent implements RunningContent {
     return call("adopt", [content, piece, bytes], bytes.buffer as ArrayBuffer).catch(() => false);
   }
 
-  keepSegment(resource: number, cachedAs?: CachedRequest): void {
-    this.#parts.notify("keepSegment", [this.#parts.content, resource, cachedAs]);
+  keepSegment(resource: number, cachedUrl?: string): void {
+    this.#parts.notify("keepSegment", [this.#parts.content, resource, cachedUrl]);
   }
 
   close(): void {

@@ -182,7 +182,9 @@ export class OpenManifest {
     if (resource === undefined) return false;
     if (bytes.byteLength === 0) {
       const isWhole = hashed?.sizeBytes === this.manifest.resource(resource).sizeBytes;
-      if (isWhole) this.engine.keepSegment(resource, { url, range: null });
+      // The engine has found those of the store itself.
+      if (isWhole && !hashed.isStored && this.#parts.environment.canReadHttpCache?.(url))
+        this.engine.keepSegment(resource, url);
       return true;
     }
     const range = segment.offset === undefined ? null : `bytes=${offset}-${offset + bytes.byteLength - 1}`;

@@ -13,8 +13,9 @@ export function rangeOf(header: string | null): ByteRange | undefined {
   return last && Number(first) <= Number(last) ? { start: Number(first), end: Number(last) + 1 } : undefined;
 }
 
-export function rangeHeader(range: ByteRange | undefined): string | null {
-  return range ? `bytes=${range.start}-${range.end - 1}` : null;
+/** Undefined without an offset: the segment is a whole file. */
+export function rangeAt(offset: number | undefined, sizeBytes: number): ByteRange | undefined {
+  return offset === undefined ? undefined : { start: offset, end: offset + sizeBytes };
 }
 
 /** The URL of a segment as a file of its own. */
@@ -24,20 +25,29 @@ export function segmentUrl(url: string, range: ByteRange | undefined): string {
   return `${whole}${whole.includes("?") ? "&" : "?"}rivulet-bytes=${range.start}-${range.end - 1}`;
 }
 
+/** The inverse of `segmentUrl`. */
+export function parseSegmentUrl(url: string): {
+  readonly url: string;
+  readonly range: ByteRange | undefined;
+} {
+  const [, first, last] = PARAMETER.exec(url) ?? [];
+  return { url: url.replace(PARAMETER, ""), range: rangeOf(`bytes=${first}-${last}`) };
+}
+
 type Fetch = (input: RequestInfo | URL, init?: RequestInit) => Promise<Response>;
 
 /** A `fetch` for which the URLs of `segmentUrl` are files. */
 export function withByteRanges(fetch: Fetch): Fetch {
   return async (input, init) => {
-    const [parameter, first, last] = PARAMETER.exec(String(input)) ?? [];
-    if (!parameter) return fetch(input, init);
-    const [offset, size] = [Number(first), Number(last) + 1 - Number(first)];
+    const { url, range } = parseSegmentUrl(String(input));
+    if (!range) return fetch(input, init);
+    const [offset, size] = [range.start, range.end - range.start];
     const headers = new Headers(init?.headers);
     const read = readRange(headers.get("range") ?? "", size);
     const part = typeof read === "object" ? read : undefined;
     const { start, end } = part ?? { start: 0, end: size };
     headers.set("range", `bytes=${offset + start}-${offset + end - 1}`);
-    const response = await fetch(String(input).replace(PARAMETER, ""), { ...init, headers });
+    const response = await fetch(url, { ...init, headers });
     if (!response.ok || !response.body) return response;
     if (response.status !== 206) {
       void response.body.cancel();

@@ -1,5 +1,6 @@
 import { canonicalUrl, type IgnoreRules, withoutSession } from "../../content/stream-urls.ts";
 import type { GivenOptions } from "../options.ts";
+import type { Playback } from "./playback.ts";
 
 /** `name=value` in a path or query, where the value is long and has letters and digits, as a token does. */
 export const TOKEN = /([/?&])([\w-]+)=(?=[^/?&]*\d)(?=[^/?&]*[a-z])[^/?&]{12,}/i;
@@ -9,7 +10,7 @@ export function hasOwnTokens(title: string, segment: string): boolean {
   return TOKEN.test(title) && TOKEN.test(segment);
 }
 
-interface CanonicalNames {
+export interface CanonicalNames {
   readonly title: string;
   /** The same, if the option `streamId` has named it. */
   readonly ownTitle: string | undefined;
@@ -34,6 +35,11 @@ export function canonicalNames(
     title: ownTitle ?? loosely(canonicalUrl({ ignoreQuery, ignorePath })(canonicalUrl(service)(playlist))),
     canonical: (url) => loosely(byPage(url)),
   };
+}
+
+/** A playlist that the page has built has no URL, so the segment's folder stands for it. */
+export function playlistOrFolder(url: string, { playlist = "" }: Partial<Playback> = {}): string {
+  return /^https?:/.test(playlist) ? playlist : new URL(".", url).href;
 }
 
 function ownName(streamId: GivenOptions["streamId"], playlist: string): string | undefined {

@@ -61,8 +61,15 @@ export interface SegmentTiming {
 export interface KeptDetails extends SegmentDetails {
   /** The page loaded it before the engine ran, and the account has its bytes already. It is only seeded. */
   readonly isCounted?: boolean;
-  /** It comes without its bytes, which only the HTTP cache has. Without these either, only its title is seeded. */
-  readonly hashed?: { readonly sizeBytes: number; readonly pieces: readonly Uint8Array[] } | undefined;
+  /** It comes without its bytes, which are on disk. Without these either, only its track is seeded. */
+  readonly hashed?: HashedSegment | undefined;
+}
+
+interface HashedSegment {
+  readonly sizeBytes: number;
+  readonly pieces: readonly Uint8Array[];
+  /** The store has its bytes, and not only the HTTP cache. */
+  readonly isStored?: boolean | undefined;
 }
 
 export interface LoadedSegment extends KeptDetails {

@@ -20,8 +20,10 @@ export interface PlayedSegment {
   readonly next: readonly NamedSegment[];
 }
 
+export type SegmentAddress = Pick<PlayedSegment, "url" | "range">;
+
 /** Of the whole URL and the range. */
-export function keyOfSegment({ url, range }: Pick<PlayedSegment, "url" | "range">): string {
+export function keyOfSegment({ url, range }: SegmentAddress): string {
   return segmentUrl(keyOf(url), range);
 }
 

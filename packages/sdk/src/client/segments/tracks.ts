@@ -46,7 +46,8 @@ export class Tracks extends TrackNames {
   }
 }
 
-function patternsOf(url: string): { readonly pattern: string; readonly digits: string }[] {
+/** The URL with `*` in place of one of its numbers, for each of them. */
+export function patternsOf(url: string): { readonly pattern: string; readonly digits: string }[] {
   const path = url.indexOf("/", url.indexOf("//") + 2);
   return [...url.matchAll(/\d+/g)]
     .filter(({ index }) => index > path)

@@ -1,12 +1,11 @@
 import { MIB } from "../../base/bytes.ts";
-import { hashPieces } from "../../client/segments/file-hashes.ts";
 import type { KeptDetails } from "../../client/segments/playback.ts";
-import { MIN_PIECE_BYTES } from "../../content/limits.ts";
-import { sha256 } from "../../platform/crypto.ts";
 
 const MAX_MEMORY_BYTES = 24 * MIB;
+/** A slow disk, or a script that never loads, holds no more than this in memory. */
+const MAX_SPILLING_BYTES = 96 * MIB;
 /** The engine holds 1,000 segments of a title. */
-const MAX_HASHED = 900;
+const MAX_SPILLED = 900;
 
 export interface HeldSegment {
   readonly url: string;
@@ -14,32 +13,53 @@ export interface HeldSegment {
   readonly loadedAt: number;
   details: KeptDetails;
   /** The `rivulet.js` of 0.3.0 has earlier ones on disk: a cache and a key there. */
-  readonly body?: Uint8Array | Promise<[Cache, string] | undefined> | undefined;
-  /** In place of the body, which the HTTP cache has: the hashes of its pieces. */
-  readonly pieces?: Promise<Uint8Array[]>;
+  body?: Uint8Array | Promise<[Cache, string] | undefined> | undefined;
+  /** Once it is on disk: the hashes of its pieces. The `rivulet.js` of 0.4.0 has a promise. */
+  readonly pieces?: Uint8Array[] | Promise<Uint8Array[]>;
+  /** The store has it, and not only the HTTP cache. */
+  readonly isStored?: boolean;
 }
+
+/** Keeps a segment on disk. Undefined for one that is not kept. */
+export type Spill = (
+  segment: HeldSegment,
+  body: Uint8Array,
+) => Promise<Pick<HeldSegment, "pieces" | "isStored"> | undefined>;
 
 /** The segments that a page loaded before its engine ran: the latest in memory, and of earlier ones the hashes. */
 export class HeldSegments {
   readonly latest: HeldSegment[] = [];
-  readonly #hashed: HeldSegment[] = [];
+  readonly #spilled: HeldSegment[] = [];
+  readonly #tried = new WeakSet<HeldSegment>();
+  #spillingBytes = 0;
 
-  /** `seeds`: earlier ones are worth hashing. Returns the bytes that left memory before anybody had counted them. */
-  add(url: string, body: Uint8Array, details: KeptDetails, seeds?: boolean): number {
+  /** `spill`: for a page that seeds. Returns the bytes that left memory before anybody had counted them. */
+  add(url: string, body: Uint8Array, details: KeptDetails, spill?: Spill): number {
     let droppedBytes = 0;
     this.latest.push({ url, body, details, sizeBytes: body.byteLength, loadedAt: performance.now() });
     while (this.latest.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > MAX_MEMORY_BYTES) {
+      // Also those that stay in memory, which a reload would lose.
+      if (spill) for (const segment of this.latest) void this.#spill(segment, spill);
       const oldest = this.latest.shift() as HeldSegment;
       if (!oldest.details.isCounted) droppedBytes += oldest.sizeBytes;
-      if (!seeds || oldest.details.playback?.live) continue;
-      const pieces = hashPieces(oldest.body as Uint8Array, MIN_PIECE_BYTES, sha256);
-      if (this.#hashed.push({ ...oldest, body: undefined, pieces }) > MAX_HASHED) this.#hashed.shift();
+      oldest.body = undefined;
     }
     return droppedBytes;
   }
 
   /** The oldest first. */
   take(): HeldSegment[] {
-    return [...this.#hashed.splice(0), ...this.latest.splice(0)];
+    return [...this.#spilled.splice(0).filter(({ body }) => !body), ...this.latest.splice(0)];
+  }
+
+  async #spill(segment: HeldSegment, spill: Spill): Promise<void> {
+    const { body, details, sizeBytes } = segment;
+    if (details.playback?.live || this.#tried.has(segment) || this.#spillingBytes > MAX_SPILLING_BYTES)
+      return;
+    this.#tried.add(segment);
+    this.#spillingBytes += sizeBytes;
+    const kept = await spill(segment, body as Uint8Array).catch(() => undefined);
+    this.#spillingBytes -= sizeBytes;
+    if (kept && this.#spilled.push(Object.assign(segment, kept)) > MAX_SPILLED) this.#spilled.shift();
   }
 }

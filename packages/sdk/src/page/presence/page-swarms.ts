@@ -2,9 +2,14 @@ import type { ContentId } from "../../base/ids.ts";
 import { LAZY_START_MS, liveWindowMs } from "../../client/deadlines.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../../client/options.ts";
-import { canonicalNames, hasOwnTokens } from "../../client/segments/canonical-names.ts";
+import {
+  type CanonicalNames,
+  canonicalNames,
+  hasOwnTokens,
+  playlistOrFolder,
+} from "../../client/segments/canonical-names.ts";
 import { titleExclusion } from "../../client/segments/exclusions.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import type { Playback, RivuletRequestInit } from "../../client/segments/playback.ts";
 import { TrackNames } from "../../client/segments/tracks.ts";
 import { UnlistedCount } from "../../client/segments/unlisted.ts";
 import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
@@ -30,6 +35,14 @@ interface Loaded {
   readonly content: ContentId;
 }
 
+/** A segment's names, by what the signaling server has said last. */
+interface SegmentListing extends CanonicalNames {
+  readonly playlist: string;
+  /** Undefined unless the manifest service reads from its origin. */
+  readonly service: ManifestServiceInfo | undefined;
+  readonly isExcluded: boolean;
+}
+
 /** Finds the swarms that the engine would join for this page. Manifests are not validated here, since no byte is taken by them. */
 export class PageSwarms {
   /** By the page's own manifest. */
@@ -43,6 +56,7 @@ export class PageSwarms {
   readonly #tracks = new TrackNames();
   readonly #unlisted = new UnlistedCount();
   readonly #manifests = new Map<string, Promise<Loaded | undefined>>();
+  #offered: ManifestServiceInfo | undefined;
   #retryMs = LAZY_START_MS / 2;
 
   constructor(options: GivenOptions, join: Join) {
@@ -64,18 +78,12 @@ export class PageSwarms {
     offered: ManifestServiceInfo | undefined,
   ): Promise<Obstacle | undefined> {
     const options = this.#options;
-    const playlist = playback?.playlist ?? new URL(".", url).href;
-    const service = [playlist, url].some((one) => offered?.origins.includes(new URL(one).origin))
-      ? offered
-      : undefined;
-    const { title, canonical } = canonicalNames(playlist, service, options);
+    this.#offered = offered;
+    const { playlist, title, canonical, service, isExcluded } = this.listingOf(url, playback);
     const liveMs = playback?.live && liveWindowMs(playback);
     this.title = title;
     // No engine would start without the page's manifest.
-    this.isUnlisted =
-      titleExclusion(options)(offered, url, playlist) ||
-      !servedResources(options)(url) ||
-      Boolean(options.manifest && !(await this.loadOwn()));
+    this.isUnlisted = isExcluded || Boolean(options.manifest && !(await this.loadOwn()));
     if (this.isUnlisted) return undefined;
     if (this.lists(url, liveMs)) return void this.#unlisted.add(true);
     if (options.streamDiscovery === false) return undefined;
@@ -90,6 +98,17 @@ export class PageSwarms {
     for (const name of [title, new Headers(headers).has("range") ? segment : this.#tracks.nameOf(segment)])
       if (name) this.#join(await streamSwarmId(name, sha256), liveMs, playlist);
     return hasOwnTokens(title, segment) ? { is: "own-tokens", playlist, segment } : undefined;
+  }
+
+  listingOf(url: string, playback: Playback | undefined): SegmentListing {
+    const options = this.#options;
+    const offered = this.#offered;
+    const playlist = playlistOrFolder(url, playback);
+    const service = [playlist, url].some((one) => offered?.origins.includes(new URL(one).origin))
+      ? offered
+      : undefined;
+    const isExcluded = titleExclusion(options)(offered, url, playlist) || !servedResources(options)(url);
+    return { ...canonicalNames(playlist, service, options), playlist, service, isExcluded };
   }
 
   /** A manifest that is missing, late, too large or malformed is tried again when it is needed, with a backoff. */

@@ -48,14 +48,14 @@ export async function seedHeld(
   { role, titles }: Pick<AwakePage, "role"> & { readonly titles?: PlayedTitles },
 ): Promise<void> {
   await role.running();
-  for (const { url, details, loadedAt, body, pieces, sizeBytes } of held.take()) {
+  for (const { url, details, loadedAt, body, pieces, isStored, sizeBytes } of held.take()) {
     const { playback, request, offset } = details;
-    const isCounted = details.isCounted || pieces !== undefined;
+    const hashed = pieces && !body ? { sizeBytes, pieces: await pieces, isStored } : undefined;
+    const isCounted = details.isCounted || hashed !== undefined;
     const isPast = playback?.live && performance.now() > loadedAt + liveWindowMs(playback);
     // The response to any other request may be for this viewer alone.
     const isPlain = plainGet(url, { ...request, playback } as RivuletRequestInit, url, options.authHeaders);
     const bytes = isPlain && !isPast && !Number.isNaN(offset) && (await read(body).catch(() => undefined));
-    const hashed = pieces && { sizeBytes, pieces: await pieces };
     const tab = await role.running();
     if (bytes) {
       titles?.add(url, playback);

@@ -80,11 +80,15 @@ export class JoinedPage implements AwakePage {
     const { url, range, playback, signal = null } = request;
     const headers = { ...request.init?.headers, ...(range !== null && { range }) };
     const own = { headers, signal, ...(playback && { playback }), caller: "page" } satisfies CallerInit;
-    if (isForHandOver(request)) this.titles.add(url, playback);
+    // A track that the origin refuses must not be seeded.
+    const played = (response: Response): Response => {
+      if (response.ok && isForHandOver(request)) this.titles.add(url, playback);
+      return response;
+    };
     const response = await this.role.fetchListed(url, { ...request.init, ...own }, mayWait);
-    if (response) return response;
+    if (response) return played(response);
     if (this.role.tab?.state !== "origin-only" && isForHandOver(request))
-      return handOver(request, () => fetch(ownRequest(input), init), keeper);
+      return handOver(request, () => fetch(ownRequest(input), init), keeper).then(played);
     return this.role.originRequests.track(url, send);
   }
 

@@ -11,6 +11,7 @@ import {
   indexKey,
   isQuotaError,
   PieceIndex,
+  RECOUNT_SHARE,
   readIndex,
   SEGMENT,
   writeProblem,
@@ -46,9 +47,6 @@ interface Write {
   readonly bytes: Uint8Array | undefined;
   readonly isOversized?: boolean;
 }
-
-/** Other tabs' writes count towards the quota too, so the index is read again after this share of it was written. */
-const RECOUNT_SHARE = 1 / 4;
 
 /** When the store is full, files that are larger than its quota keep this share of it. */
 const OVERSIZED_SHARE = 1 / 4;

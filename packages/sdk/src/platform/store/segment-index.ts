@@ -4,24 +4,26 @@ import type { SegmentPlace } from "../../content/segment-query.ts";
 import { connect } from "./connection.ts";
 import { SEGMENT_INDEX } from "./indexeddb-records.ts";
 
-/** A video segment that this browser has. It is stored under these names. */
+/** A video segment that this browser has loaded. It is stored under these names, of which 0.4.0 omits the optional ones. */
 export interface IndexedSegment {
-  /** Its URL, with its byte range. */
+  /** Its canonical URL, which has no signature, with its byte range. */
   readonly key: string;
+  /** SHA-256 of the URL that the player requested, with its signature. */
+  readonly urlHash?: string;
   readonly title: string;
+  /** The same for the segments that one page has loaded without a long pause. They are of one version of the title. */
+  readonly viewing?: number | undefined;
   readonly file: FileHashes;
+  /** The origin's header. Peers send none. */
+  readonly lastModified?: string | null | undefined;
   readonly place: SegmentPlace;
-  /** When it was loaded, and until when it may be used without revalidation, ms since 1970. */
+  /** When it was loaded, and when it is stale at the latest, ms since 1970. */
   readonly loadedAt: number;
   readonly freshUntil: number;
-  /** The request by which the HTTP cache has it. Undefined: the store has it. */
-  readonly cachedAs?: CachedRequest | undefined;
-}
-
-export interface CachedRequest {
-  readonly url: string;
-  /** Its Range header. */
-  readonly range: string | null;
+  /** Where its bytes were put. Either place may have evicted them. */
+  readonly keptIn?: "store" | "http-cache" | "both" | undefined;
+  /** The origin has replaced the title, but the HTTP cache may still have this segment. */
+  readonly isOutdated?: true;
 }
 
 /** The segments of all titles, by key. Its methods reject where storage is forbidden or full. */
@@ -34,29 +36,32 @@ export interface SegmentIndex {
 
 /** More than the default quota holds of any video. */
 const MAX_SEGMENTS = 8192;
+/** Counting the entries reads them all, so only one in this many writes does. */
+const TRIM_EVERY = 256;
 
 /** Opens the database at the first use. */
 export function openSegmentIndex(): SegmentIndex {
   const { store } = connect(SEGMENT_INDEX, undefined, (created) => {
     for (const field of ["title", "loadedAt"]) created.createIndex(field, field);
   });
+  let puts = 0;
   return {
     get: (key) => get(key, store),
-    put: (segment) => set(segment.key, segment, store),
+    async put(segment) {
+      await Promise.all([
+        set(segment.key, segment, store),
+        puts++ % TRIM_EVERY === 0 && store("readwrite", trim),
+      ]);
+    },
     delete: (key) => del(key, store),
     ofTitle: (title) =>
-      store("readwrite", async (records) => {
-        const excess = (await promisifyRequest(records.count())) - MAX_SEGMENTS;
-        if (excess > 0)
-          for (const key of await promisifyRequest(records.index("loadedAt").getAllKeys(null, excess)))
-            records.delete(key);
-        return promisifyRequest(records.index("title").getAll(title));
-      }),
+      store("readonly", (records) => promisifyRequest(records.index("title").getAll(title))),
   };
 }
 
-/** Whether the HTTP cache would use it for this request without revalidation. */
-export function isFresh({ loadedAt, freshUntil }: IndexedSegment, init: RequestInit | undefined): boolean {
-  const now = Date.now();
-  return loadedAt <= now && now < freshUntil && init?.cache !== "no-cache";
+async function trim(records: IDBObjectStore): Promise<void> {
+  const excess = (await promisifyRequest(records.count())) - MAX_SEGMENTS;
+  if (excess <= 0) return;
+  for (const key of await promisifyRequest(records.index("loadedAt").getAllKeys(null, excess)))
+    records.delete(key);
 }

@@ -5,7 +5,7 @@ import { minute, second } from "../../base/time.ts";
 import type { PlainGet } from "../../client/http.ts";
 import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
-import { withByteRanges } from "../../client/segments/byte-ranges.ts";
+import { rangeAt, withByteRanges } from "../../client/segments/byte-ranges.ts";
 import { keyOfSegment } from "../../client/segments/played-segment.ts";
 import type { Delivered } from "../../client/stats/manifest-statistics.ts";
 import type { FileHashes } from "../../content/manifest.ts";
@@ -13,7 +13,6 @@ import type { ListedSegment } from "../../content/segment-list.ts";
 import { unsigned } from "../../content/signed-urls.ts";
 import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 import { marked } from "../../platform/origin/mark.ts";
-import type { CachedRequest } from "../../platform/store/segment-index.ts";
 import { ListedPredictor } from "./listed-predictor.ts";
 import type { StreamParts } from "./stream-parts.ts";
 
@@ -118,8 +117,7 @@ export class ListedSegments {
     const open = await this.open;
     const at = this.#parts.environment.now();
     const resources = segments.map(({ url, offset, ...file }) => {
-      const range = offset === undefined ? undefined : { start: offset, end: offset + file.sizeBytes };
-      const key = keyOfSegment({ url, range });
+      const key = keyOfSegment({ url, range: rangeAt(offset, file.sizeBytes) });
       this.#listed.delete(key);
       dropOldest(this.#listed.set(key, { file, at }), MAX_LISTED);
       return this.#add(key, file);
@@ -153,17 +151,17 @@ export class ListedSegments {
     await open.adoption.adoptPieces(resource, bytes, 0);
   }
 
-  /** Offers peers what is on disk. With `save`, segments that are not in the HTTP cache are stored first. */
+  /** Offers peers what is on disk. With `save`, segments without a `cachedUrl` are stored first. */
   async keep(
-    segments: readonly { key: string; file: FileHashes; cachedAs?: CachedRequest | undefined }[],
+    segments: readonly { key: string; file: FileHashes; cachedUrl?: string | undefined }[],
     save: boolean,
   ): Promise<void> {
     const open = await this.open;
     if (this.#isClosed) return;
-    const added = segments.map(({ key, file, cachedAs }) => ({ resource: this.#add(key, file), cachedAs }));
+    const added = segments.map(({ key, file, cachedUrl }) => ({ resource: this.#add(key, file), cachedUrl }));
     this.#grew(open);
-    for (const { resource, cachedAs } of added)
-      if (cachedAs || save) open.engine.keepSegment(resource, cachedAs);
+    for (const { resource, cachedUrl } of added)
+      if (cachedUrl || save) open.engine.keepSegment(resource, cachedUrl);
   }
 
   close(): void {

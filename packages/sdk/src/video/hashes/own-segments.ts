@@ -12,8 +12,10 @@ export interface OwnSegment {
   readonly segment: PlayedSegment;
   /** Hashes it when first called. */
   readonly hashes: () => Promise<FileHashes>;
-  /** See `reusableMs`. */
-  readonly reusableMs: number | undefined;
+  /** See `storableHeaders`. */
+  readonly headers: Headers | undefined;
+  /** Whether this browser has loaded the same bytes before, so that they may be from the HTTP cache. */
+  readonly isKnown: Promise<boolean>;
 }
 
 /**
@@ -21,23 +23,27 @@ export interface OwnSegment {
  * nor an advert about the programme. A folder that has passed stays so after an advert.
  */
 export class PassedGroups {
-  /** By scope: the `reusableMs` of the segment that has passed. */
-  readonly #passed = new Map<string, number | undefined>();
+  /** By scope: the `headers` of the segment that has passed. */
+  readonly #passed = new Map<string, Headers | undefined>();
 
   has(segment: PlayedSegment): boolean {
     return scopesOf(segment).some((scope) => this.#passed.has(scope));
   }
 
-  /** Peers send no headers, so their segments are kept as long as the group's own one. */
-  reusableMs(segment: PlayedSegment): number | undefined {
+  /** Peers send no headers, so their segments are kept by those of the group's own one. */
+  headers(segment: PlayedSegment): Headers | undefined {
     return this.#passed.get(scopesOf(segment).find((scope) => this.#passed.has(scope)) ?? "");
   }
 
-  add({ segment, reusableMs }: OwnSegment): void {
+  add({ segment, headers }: OwnSegment): void {
     for (const scope of scopesOf(segment)) {
       this.#passed.delete(scope);
-      dropOldest(this.#passed.set(scope, reusableMs), MAX_PASSED);
+      dropOldest(this.#passed.set(scope, headers), MAX_PASSED);
     }
+  }
+
+  delete(segment: PlayedSegment): void {
+    for (const scope of scopesOf(segment)) this.#passed.delete(scope);
   }
 }
 

@@ -2,16 +2,19 @@ import { equalBytes, toBase64Url } from "../../base/bytes.ts";
 import { minute, second } from "../../base/time.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
-import { asRange, rangeHeader, rangeOf, segmentUrl } from "../../client/segments/byte-ranges.ts";
+import { asRange, rangeAt, rangeOf, segmentUrl } from "../../client/segments/byte-ranges.ts";
 import { fileOf, hashFile } from "../../client/segments/file-hashes.ts";
+import { handOver } from "../../client/segments/hand-over.ts";
+import { storableHeaders } from "../../client/segments/index-entry.ts";
 import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
 import { asNamed, keyOfSegment, type PlayedSegment } from "../../client/segments/played-segment.ts";
 import { StreamNames } from "../../client/segments/stream-names.ts";
+import type { LastingIndex, Reuse } from "../../client/segments/title-index.ts";
 import { mustMatch, otherBytes, refused } from "../../client/segments/unlisted.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import type { SegmentQuery } from "../../content/segment-query.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
-import { isFresh } from "../../platform/store/segment-index.ts";
+import { marked } from "../../platform/origin/mark.ts";
 import { sleep } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import { ListedSegments } from "./listed-segments.ts";
@@ -20,10 +23,10 @@ import { Meeting } from "./meeting.ts";
 import { type OwnSegment, OwnSegments, PassedGroups } from "./own-segments.ts";
 import { Playhead } from "./playhead.ts";
 import { SegmentLists } from "./segment-lists.ts";
+import { StoredTitle } from "./stored-title.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
 import { notePlayed } from "./stream-parts.ts";
-import { type LastingIndex, reusableMs, TitleIndex } from "./title-index.ts";
-import type { HashesWait } from "./wait.ts";
+import type { HashesWait, SegmentRequest } from "./wait.ts";
 
 /** With fewer listed segments ahead of the player, the next ones are requested. */
 const MIN_AHEAD = 2;
@@ -35,8 +38,6 @@ const CONNECT_MS = second;
 const BATCH_MS = second / 2;
 /** The service forgets what viewers have after twice this time without a request. */
 const REPEAT_REPORT_MS = 5 * minute;
-/** Of what earlier pages have loaded, the latest are offered to peers. The engine holds 1,000 segments of a title. */
-const MAX_EARLIER = 900;
 
 export interface ServedStream {
   readonly playlist: string;
@@ -61,7 +62,7 @@ export class ServiceStream implements StreamHashes {
   readonly #report = new LoadedReport();
   readonly #own = new OwnSegments();
   readonly #passed = new PassedGroups();
-  readonly #index: TitleIndex;
+  readonly #stored: StoredTitle;
   /** The groups that have had only segments too small for peers, as audio parts are. */
   readonly #isSmall = new Map<string, boolean>();
   /** The last segment that the service had no hashes for. */
@@ -85,8 +86,7 @@ export class ServiceStream implements StreamHashes {
         this.#report.count(folder, from === "origin" ? "originBytes" : "peerBytes", bytes),
       onStale: (url) => this.#leave(url),
     });
-    this.#index = new TitleIndex(this.#names.title, stream.lasting);
-    this.#seedEarlier().catch(Boolean);
+    this.#stored = new StoredTitle({ ...parts, ...stream, names: this.#names, segments: this.#segments });
     this.#lists = new SegmentLists({
       ...parts,
       ...stream,
@@ -105,29 +105,16 @@ export class ServiceStream implements StreamHashes {
   }
 
   async fetch(wait: HashesWait): Promise<Response | undefined> {
-    const { url, range: header, playback, init } = wait.request;
+    const { url, range: header, playback } = wait.request;
     const range = rangeOf(header);
-    if (this.#hasLeft || (header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
-    const segment = this.#play(url, range, playback);
+    if ((header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
+    const segment = this.#hasLeft
+      ? this.#playhead.segmentOf(url, range, playback)
+      : this.#play(url, range, playback);
     this.#follows &&= !playback.partMs;
-    this.#segments.open.then((open) => notePlayed(this.#parts, open), Boolean);
-    const stored = await this.#index.find(keyOfSegment(segment));
-    // The HTTP cache knows best whether it is still fresh.
-    if (stored?.cachedAs) return undefined;
-    const fresh = stored && isFresh(stored, init) ? stored : undefined;
-    const mayBeStored = stored !== undefined || this.#index.hasUnindexed;
-    const file = fresh?.file ?? (await this.#fromService(segment, wait, mayBeStored));
-    if (!file || this.#hasLeft) return undefined;
-    // The download budget counts what the service's hashes have saved.
-    const folder = fresh ? undefined : this.#names.placeOf(segment).folder;
-    const onLoaded = (isWhole: boolean) => {
-      const lifetimeMs = fresh ? fresh.freshUntil - Date.now() : this.#passed.reusableMs(segment);
-      this.#remember(segment, { file, lifetimeMs, cachedUrl: isWhole ? url : undefined });
-    };
-    this.#offer(segment, true);
-    const request = { ...wait.request, url: segmentUrl(url, range), range: null };
-    const response = await this.#segments.respond({ file, folder, onLoaded }, request);
-    return response && range ? asRange(response, url, range) : response;
+    const reuse = await this.#stored.request(segment, wait.request);
+    const response = this.#hasLeft ? undefined : await this.#respond(segment, wait, reuse);
+    return response ?? (reuse?.by === "revalidation" ? this.#revalidate(wait.request) : undefined);
   }
 
   async keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
@@ -135,10 +122,11 @@ export class ServiceStream implements StreamHashes {
     const sizeBytes = hashed?.sizeBytes ?? bytes.byteLength;
     if (this.#hasLeft) return "not-listed";
     if (!this.#names.mayBeListed(url)) return mustMatch();
-    const range = offset === undefined ? undefined : { start: offset, end: offset + sizeBytes };
+    const range = rangeAt(offset, sizeBytes);
     const segment = this.#playhead.segmentOf(url, range, playback);
     // It was requested before Rivulet ran.
     if (!this.#playhead.hasPlayed(segment)) this.#play(url, range, playback);
+    this.#offerEarlier(segment);
     if (sizeBytes === 0) return undefined;
     const why = this.#whyNotListed(segment);
     const { hasCompany } = this.#meeting;
@@ -151,7 +139,9 @@ export class ServiceStream implements StreamHashes {
     let hashing: Promise<FileHashes> | undefined;
     const { hasher } = this.#parts.sources;
     const hashes = () => (hashing ??= hashed ? fileOf(hashed, hasher) : hashFile(bytes, hasher));
-    const own = { segment, hashes, reusableMs: reusableMs(new Headers(headers)) };
+    const lastModified = new Headers(headers).get("last-modified");
+    const isKnown = this.#stored.index.compare(segment, async () => ({ file: await hashes(), lastModified }));
+    const own = { segment, hashes, isKnown, headers: storableHeaders(url, loaded) };
     this.#own.add(own);
     // Nobody will want the old segments of a live stream. Counted ones are handed over because a peer has come.
     if (!this.#stream.isLive || hasCompany || isCounted) await this.#seed(own, loaded);
@@ -175,6 +165,67 @@ export class ServiceStream implements StreamHashes {
     return segment;
   }
 
+  async #respond(
+    segment: PlayedSegment,
+    wait: HashesWait,
+    reuse: Reuse | undefined,
+  ): Promise<Response | undefined> {
+    const { url } = wait.request;
+    const { range } = segment;
+    this.#segments.open.then((open) => notePlayed(this.#parts, open), Boolean);
+    if (reuse?.by === "http-cache") return undefined;
+    const { file, isReused } = await this.#hashesOf(segment, wait, reuse);
+    if (!file || this.#hasLeft) return undefined;
+    // The download budget counts what the service's hashes have saved.
+    const folder = isReused ? undefined : this.#names.placeOf(segment).folder;
+    const onLoaded = (isWhole: boolean) => {
+      if (this.#hasLeft) return;
+      const received = {
+        file,
+        headers: this.#passed.headers(segment),
+        responseUrl: isWhole ? url : undefined,
+        hasBytes: true,
+      };
+      if (!isReused) this.#stored.keep(segment, received).catch(Boolean);
+      this.#offerEarlier(segment);
+    };
+    this.#offer(segment, true);
+    const request = { ...wait.request, url: segmentUrl(url, range), range: null };
+    const response = await this.#segments.respond({ file, folder, onLoaded }, request);
+    return response && range ? asRange(response, url, range) : response;
+  }
+
+  /** The service's hashes are more recent than those of the index, but are not worth a request beside them. */
+  async #hashesOf(
+    segment: PlayedSegment,
+    wait: HashesWait,
+    reuse: Reuse | undefined,
+  ): Promise<{ readonly file: FileHashes | undefined; readonly isReused: boolean }> {
+    const listed =
+      reuse?.by === "store"
+        ? this.#listed(segment)
+        : await this.#fromService(segment, wait, reuse?.by === "service");
+    if (listed) return { file: listed, isReused: false };
+    // The segment that confirms the title may have been handed over during the wait.
+    const latest = reuse?.by === "service" ? await this.#stored.request(segment, wait.request) : reuse;
+    return { file: latest?.by === "store" ? latest.entry.file : undefined, isReused: true };
+  }
+
+  /** Sends the player's request past the HTTP cache. */
+  #revalidate(request: SegmentRequest): Promise<Response> {
+    const { environment, session } = this.#parts;
+    const { url, range, init, signal = null } = request;
+    const headers = { ...init?.headers, ...(range && { range }) };
+    return handOver(
+      request,
+      () => environment.fetch(marked(url), { ...init, headers, signal, cache: "no-cache" }),
+      {
+        keep: (url, bytes, details) => session.keep({ ...details, url, bytes }).catch(Boolean),
+        bypassed: (bytes) => session.ledger.addUnlisted(bytes, "not-listed"),
+      },
+    );
+  }
+
   #whyNotListed(segment: PlayedSegment): Unlisted {
     const error = this.#lists.error(segment.track);
     if (error) return refused(error);
@@ -183,13 +234,22 @@ export class ServiceStream implements StreamHashes {
   }
 
   async #seed(own: OwnSegment, { url, bytes, isCounted, hashed }: LoadedSegment): Promise<void> {
-    const { segment, reusableMs: lifetimeMs } = own;
+    const { segment, headers } = own;
     await this.#compare();
-    if (!maySeed(this.#parts) || this.#hasLeft) return;
-    if (hashed && (lifetimeMs === undefined || !this.#isCacheable(segment))) return;
+    const seeds = maySeed(this.#parts);
+    // A viewer who only downloads indexes it too, as evidence for what peers send after it.
+    if (this.#hasLeft || (!seeds && (this.#stream.isLive || !this.#parts.policy.connects))) return;
     const file = await own.hashes();
-    if (!hashed) await this.#segments.seed(keyOfSegment(segment), file, bytes);
-    this.#remember(segment, { file, lifetimeMs, cachedUrl: url });
+    if (seeds && !hashed) await this.#segments.seed(keyOfSegment(segment), file, bytes);
+    if (this.#hasLeft) return;
+    const isOnDisk = await this.#stored.keep(segment, {
+      file,
+      headers,
+      lastModified: headers?.get("last-modified"),
+      responseUrl: url,
+      hasBytes: !hashed || hashed.isStored === true,
+    });
+    if (!seeds || (hashed && !isOnDisk)) return;
     this.#offer(segment, false);
     if (!this.#meeting.hasCompany || !this.#report.hasNews) return;
     if (isCounted) this.#batchTimer ??= setTimeout(() => this.#sendOffers(), BATCH_MS);
@@ -200,41 +260,11 @@ export class ServiceStream implements StreamHashes {
     if (maySeed(this.#parts)) this.#report.offers(this.#names.placeOf(segment), isNamed);
   }
 
-  /** Keeps a segment as the HTTP cache would. `cachedUrl`: the origin has sent it whole, in response to this URL. */
-  #remember(
-    segment: PlayedSegment,
-    {
-      file,
-      lifetimeMs,
-      cachedUrl,
-    }: { file: FileHashes; lifetimeMs: number | undefined; cachedUrl: string | undefined },
-  ): void {
-    const { isLive } = this.#stream;
-    const url = this.#isCacheable(segment) ? cachedUrl : undefined;
-    // A live stream may use its names in turn, and peers need it only while it is in memory.
-    if (lifetimeMs === undefined || this.#hasLeft || (isLive && cachedUrl)) return;
-    const indexed = {
-      key: keyOfSegment(segment),
-      file,
-      place: this.#names.placeOf(segment),
-      freshUntil: Date.now() + lifetimeMs,
-      cachedAs: url ? { url, range: rangeHeader(segment.range) } : undefined,
-    };
-    this.#index.add(indexed);
-    this.#segments.keep([indexed], true).catch(Boolean);
-  }
-
-  #isCacheable({ range }: PlayedSegment): boolean {
-    const { httpCache } = this.#parts.environment;
-    return range ? httpCache === "ranges" : httpCache !== undefined;
-  }
-
-  async #seedEarlier(): Promise<void> {
-    const earlier = (await this.#index.earlier).slice(-MAX_EARLIER);
-    if (earlier.length === 0 || !maySeed(this.#parts)) return;
-    await this.#segments.keep(earlier, false);
-    for (const { place } of earlier) this.#report.offers(place);
-    if (this.#meeting.hasCompany && !this.#hasLeft) this.#sendOffers();
+  #offerEarlier(segment: PlayedSegment): void {
+    this.#stored.offerTrack(segment).then((places) => {
+      for (const place of places) this.#report.offers(place);
+      if (places.length > 0 && this.#meeting.hasCompany && !this.#hasLeft) this.#sendOffers();
+    }, Boolean);
   }
 
   /** `mayBeStored`: the service then revalidates it, as the origin does for the HTTP cache. That needs no peer. */
@@ -338,8 +368,10 @@ export class ServiceStream implements StreamHashes {
     for (const own of this.#own.all) {
       const listed = this.#segments.find(this.#names.listedAs(own.segment));
       if (!listed) continue;
-      if (!equalBytes(listed.root, (await own.hashes()).root)) return this.#leave(own.segment.url);
-      this.#passed.add(own);
+      if (equalBytes(listed.root, (await own.hashes()).root)) this.#passed.add(own);
+      // The HTTP cache still has the version before the service's, and so does the store.
+      else if (await own.isKnown) this.#passed.delete(own.segment);
+      else return this.#leave(own.segment.url);
       this.#own.compared(own);
     }
   }
@@ -347,7 +379,7 @@ export class ServiceStream implements StreamHashes {
   /** The origin gives this viewer other bytes than the service. */
   #leave(url: string): void {
     if (!this.#hasLeft) this.#parts.problem(otherBytes(url));
-    this.#index.clear();
+    void this.#stored.index.discard();
     this.close();
   }
 }

@@ -6,6 +6,7 @@ import { type Serves, servedResources } from "../../client/manifest/served-resou
 import type { Hooks, SegmentSource } from "../../client/plugin.ts";
 import { type IsExcluded, titleExclusion } from "../../client/segments/exclusions.ts";
 import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
+import type { LastingIndex } from "../../client/segments/title-index.ts";
 import { notListed, UnlistedCount } from "../../client/segments/unlisted.ts";
 import { placeOf } from "../../content/segment-query.ts";
 import { within } from "../../platform/timers.ts";
@@ -14,7 +15,6 @@ import { FoundManifest } from "./found-manifest.ts";
 import { ServiceStream } from "./service-stream.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
 import { notePlayed } from "./stream-parts.ts";
-import type { LastingIndex } from "./title-index.ts";
 import { HashesWait, type SegmentRequest } from "./wait.ts";
 import { WithheldSegments } from "./withheld-segments.ts";
 

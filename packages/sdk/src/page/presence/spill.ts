@@ -1,0 +1,89 @@
+// `rivulet-spill.js`, for a lone viewer whose segments no longer fit in memory. It keeps them for a peer that may come.
+
+import { toHex } from "../../base/bytes.ts";
+import { plainGet } from "../../client/http.ts";
+import type { GivenOptions } from "../../client/options.ts";
+import { mayStore } from "../../client/policy/may-store.ts";
+import { rangeAt, segmentUrl } from "../../client/segments/byte-ranges.ts";
+import { fileOf, hashPieces } from "../../client/segments/file-hashes.ts";
+import { hashUrl, latestExpiry, storableHeaders, updatedEntry } from "../../client/segments/index-entry.ts";
+import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import { MIN_PIECE_BYTES } from "../../content/limits.ts";
+import { placeOf } from "../../content/segment-query.ts";
+import { withoutPlayerParameters } from "../../content/stream-urls.ts";
+import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
+import { sha256 } from "../../platform/crypto.ts";
+import { canReadHttpCache } from "../../platform/origin/http-cache.ts";
+import { DATABASE, SEGMENT } from "../../platform/store/indexeddb-records.ts";
+import { DEFAULT_QUOTA_BYTES } from "../../platform/store/limits.ts";
+import { RecordWriter } from "../../platform/store/record-writer.ts";
+import { type IndexedSegment, openSegmentIndex } from "../../platform/store/segment-index.ts";
+import type { Spill } from "./held-segments.ts";
+import type { PageSwarms } from "./page-swarms.ts";
+
+export { VERSION as version } from "../../base/version.ts";
+
+/**
+ * Of the quota, for one title. Newcomers need its beginning, and while they download that, the viewer's next segments must not
+ * evict it. This also bounds what a viewer writes for a peer that never comes.
+ */
+const TITLE_SHARE = 1 / 2;
+
+/** See `VisitState`. */
+interface SpillVisit {
+  readonly options: GivenOptions;
+  readonly page: { readonly signal: AbortSignal };
+}
+
+export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms, "listingOf">): Spill {
+  const { quotaBytes = DEFAULT_QUOTA_BYTES } = options;
+  const writer = new RecordWriter(DATABASE, quotaBytes, page.signal);
+  const index = openSegmentIndex();
+  const viewing = Math.random();
+  /** By title. */
+  const storedBytes = new Map<string, number>();
+
+  const reserve = (title: string, sizeBytes: number): boolean => {
+    const total = (storedBytes.get(title) ?? 0) + sizeBytes;
+    storedBytes.set(title, total);
+    return mayStore(options) && total <= quotaBytes * TITLE_SHARE;
+  };
+
+  const addToIndex = async (loaded: IndexedSegment): Promise<void> => {
+    const known = await index.get(loaded.key);
+    // `forget` may have deleted the database meanwhile.
+    if (!page.signal.aborted) await index.put(updatedEntry(known, loaded));
+  };
+
+  return async ({ url, sizeBytes, details }, body) => {
+    const { playback, request, offset } = details;
+    const { title, canonical, service, isExcluded } = swarms.listingOf(url, playback);
+    const range = rangeAt(offset, sizeBytes);
+    const headers = storableHeaders(url, details);
+    const isPlain = plainGet(url, { ...request, playback } as RivuletRequestInit, url);
+    // A manifest lists whole files.
+    if (isExcluded || !headers || !isPlain || (range && !service) || sizeBytes <= SMALL_RESOURCE_BYTES)
+      return undefined;
+    const key = segmentUrl(canonical(url), range);
+    const isStored = key !== url || !canReadHttpCache(url);
+    if (isStored && !reserve(title, sizeBytes)) return undefined;
+    const pieces = await hashPieces(body, MIN_PIECE_BYTES, sha256);
+    const file = await fileOf({ sizeBytes, pieces }, sha256);
+    const urlHash = await hashUrl({ url: withoutPlayerParameters(url), range }, sha256);
+    if (isStored) await writer.put(SEGMENT + toHex(file.root), body);
+    if (service && mayStore(options) && !page.signal.aborted)
+      await addToIndex({
+        key,
+        urlHash,
+        title,
+        viewing,
+        file,
+        place: placeOf(canonical(url), offset),
+        loadedAt: Date.now(),
+        freshUntil: latestExpiry(headers),
+        lastModified: headers.get("last-modified"),
+        keptIn: isStored ? "both" : "http-cache",
+      });
+    return { pieces, isStored };
+  };
+}

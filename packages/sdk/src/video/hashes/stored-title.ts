@@ -1,0 +1,97 @@
+import type { PlainGet } from "../../client/http.ts";
+import { maySeed } from "../../client/policy/sharing.ts";
+import { parseSegmentUrl } from "../../client/segments/byte-ranges.ts";
+import { latestExpiry, type SegmentVersion } from "../../client/segments/index-entry.ts";
+import type { PlayedSegment } from "../../client/segments/played-segment.ts";
+import type { StreamNames } from "../../client/segments/stream-names.ts";
+import { type LastingIndex, type Reuse, TitleIndex } from "../../client/segments/title-index.ts";
+import type { SegmentPlace } from "../../content/segment-query.ts";
+import type { IndexedSegment } from "../../platform/store/segment-index.ts";
+import { EarlierTracks } from "./earlier-tracks.ts";
+import type { ListedSegments } from "./listed-segments.ts";
+import type { StreamParts } from "./stream-parts.ts";
+
+/** Of a track that earlier pages have loaded, the latest are offered to peers. The engine holds 1,000 segments of a title. */
+const MAX_EARLIER = 900;
+
+interface StoredTitleParts extends StreamParts {
+  readonly names: StreamNames;
+  readonly segments: Pick<ListedSegments, "keep">;
+  readonly isLive: boolean;
+  readonly lasting: LastingIndex | undefined;
+}
+
+interface Received extends SegmentVersion {
+  /** See `storableHeaders`. */
+  readonly headers: Headers | undefined;
+  /** The URL of the origin response that had all of it, which the HTTP cache may keep. */
+  readonly responseUrl: string | undefined;
+  /** The engine has its bytes, in memory or in the store. */
+  readonly hasBytes: boolean;
+}
+
+/** Decides where the segments of one title are kept, and which of those on disk are offered to peers. */
+export class StoredTitle {
+  readonly index: TitleIndex;
+  readonly #parts: StoredTitleParts;
+  readonly #earlier: Promise<EarlierTracks<IndexedSegment>>;
+
+  constructor(parts: StoredTitleParts) {
+    this.#parts = parts;
+    this.index = new TitleIndex({ ...parts, hasher: parts.sources.hasher });
+    this.#earlier = this.index.earlier.then((entries) => new EarlierTracks(entries));
+  }
+
+  /** See `TitleIndex.request`. */
+  async request(segment: PlayedSegment, request: PlainGet): Promise<Reuse | undefined> {
+    const reuse = await this.index.request(segment, request);
+    if (reuse?.by !== "store" || reuse.entry.keptIn !== "http-cache") return reuse;
+    // If the engine can see a cache miss, it gets the segment from peers.
+    return (await this.#offer([reuse.entry], false)).length > 0 ? reuse : { by: "http-cache" };
+  }
+
+  /** Resolves with true if peers can get the segment from disk. */
+  async keep(
+    segment: PlayedSegment,
+    { headers, responseUrl, hasBytes, ...version }: Received,
+  ): Promise<boolean> {
+    const { names, isLive } = this.#parts;
+    // A live stream may use its names in turn, and peers need it only while it is in memory.
+    if (!headers || (isLive && responseUrl)) return false;
+    const key = this.index.keyOf(segment);
+    const isReadable = responseUrl === key && this.#canReadCached(key);
+    const needsCopy = !isReadable && hasBytes && maySeed(this.#parts);
+    const keptIn = !responseUrl ? "store" : needsCopy ? "both" : "http-cache";
+    const place = names.placeOf(segment);
+    void this.index.add(segment, { ...version, place, keptIn, freshUntil: latestExpiry(headers) });
+    if (keptIn === "http-cache" && !isReadable) return false;
+    await this.#offer([{ key, keptIn, file: version.file }], true);
+    return true;
+  }
+
+  /** This page's user may play a segment. Offers what earlier pages have stored of its track, and resolves with that. */
+  async offerTrack({ url }: PlayedSegment): Promise<SegmentPlace[]> {
+    const earlier = await this.#earlier;
+    if (!maySeed(this.#parts)) return [];
+    const track = earlier.take(this.#parts.names.canonical(url));
+    return (await this.#offer(track, false)).map(({ place }) => place);
+  }
+
+  /** Gives the engine those that it can read, and resolves with them. */
+  async #offer<Entry extends Pick<IndexedSegment, "key" | "file" | "keptIn">>(
+    entries: readonly Entry[],
+    save: boolean,
+  ): Promise<Entry[]> {
+    const readable = entries
+      .map((entry) => ({ ...entry, cachedUrl: entry.keptIn === "http-cache" ? entry.key : undefined }))
+      .filter(({ cachedUrl }) => !cachedUrl || this.#canReadCached(cachedUrl))
+      .slice(-MAX_EARLIER);
+    if (readable.length > 0) await this.#parts.segments.keep(readable, save);
+    return readable;
+  }
+
+  /** `only-if-cached` does not find byte ranges. */
+  #canReadCached(key: string): boolean {
+    return !parseSegmentUrl(key).range && this.#parts.environment.canReadHttpCache?.(key) === true;
+  }
+}

@@ -1,0 +1,161 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import type { BrowserContext } from "puppeteer-core";
+import { MIB } from "#sdk/base/bytes.ts";
+import { formatManifest } from "#sdk/content/manifest.ts";
+import { launchChromium } from "../../support/chromium.ts";
+import { resourceOf } from "../../support/client/sample.ts";
+import { launchFirefox } from "../../support/firefox.ts";
+import { casesOf, fullTest } from "../../support/full.ts";
+import type { Viewer } from "../../support/pages/stage.ts";
+import { stats, waitForStats } from "../../support/pages/visit.ts";
+import { waitFor } from "../../support/wait-for.ts";
+import { clearHttpCache, indexEntries, records } from "./support/browser-storage.ts";
+import { numberedSegments, openMappedStage } from "./support/mapped-stage.ts";
+
+/* What pages report as saved, beside the CDN's log. */
+
+type MappedStage = Awaited<ReturnType<typeof openMappedStage>>;
+
+const SIZE = 2 * MIB;
+const upTo = (length: number) => Array.from({ length }, (_, number) => number);
+const video = (length: number) => numberedSegments(upTo(length).map(() => SIZE));
+
+/** WebDriver BiDi cannot clear the HTTP cache, so this Firefox has none. */
+const NO_CACHE = { "browser.cache.disk.enable": false, "browser.cache.memory.enable": false };
+/** By default a private window sends Global Privacy Control, and then has no peers at all. */
+const PRIVATE = {
+  "browser.privatebrowsing.autostart": true,
+  "privacy.globalprivacycontrol.pbmode.enabled": false,
+};
+
+/** A stage's own windows are private ones of Chromium. */
+const WINDOWS = [
+  ["a private window of Chromium", undefined],
+  ["Firefox", () => launchFirefox(NO_CACHE)],
+  ["Chromium", () => launchChromium()],
+  ["a private window of Firefox", () => launchFirefox({ ...NO_CACHE, ...PRIVATE })],
+] as const;
+
+async function windowOf(
+  t: TestContext,
+  launch: (typeof WINDOWS)[number][1],
+): Promise<BrowserContext | undefined> {
+  const launched = await launch?.();
+  t.after(() => launched?.close());
+  return launched?.browser.defaultBrowserContext();
+}
+
+/** Plays at the pace of the disk, which is far faster than any video. */
+async function watchAlone(
+  { play }: MappedStage,
+  viewer: Viewer,
+  count: number,
+  kept: (viewer: Viewer) => Promise<unknown[]> = indexEntries,
+) {
+  await play(viewer, [0]);
+  await waitForStats(viewer, ({ tracker }) => tracker === "up");
+  for (let end = 16; end < count + 16; end += 16) {
+    await play(viewer, upTo(count).slice(Math.max(1, end - 16), end));
+    await waitFor(async () => (await kept(viewer)).length === Math.min(end, count), { seconds: 60 });
+  }
+}
+
+/** A newcomer plays the first segments. Returns the share that the CDN has saved, and checks the page's stats against that. */
+async function newcomer(
+  { cdn, visit, join, play }: MappedStage,
+  count: number,
+  attributes = "",
+): Promise<number> {
+  cdn.log.reset();
+  const viewer = await visit(attributes);
+  await join(viewer);
+  await play(viewer, upTo(count).slice(1));
+  const { peerBytes } = await stats(viewer);
+  await viewer.close();
+  const sent = cdn.log.requests().filter(({ path }) => path.endsWith(".ts"));
+  const savedBytes = count * SIZE - sent.reduce((sum, { bytes }) => sum + bytes, 0);
+  assert.ok(peerBytes <= 1.03 * savedBytes, `${peerBytes} bytes were reported, and ${savedBytes} saved`);
+  return savedBytes / (count * SIZE);
+}
+
+async function assertSaved(...visit: Parameters<typeof newcomer>): Promise<void> {
+  const share = await newcomer(...visit);
+  assert.ok(share >= 0.8, `the CDN saved ${share} of the beginning`);
+}
+
+for (const [name, launch] of casesOf(WINDOWS, 2))
+  for (const reloads of casesOf([true, false]))
+    test(`in ${name}, a viewer who was alone for 100 MB serves the beginning without an HTTP cache${reloads ? ", after a reload" : ""}`, async (t) => {
+      const stage = await openMappedStage(t, video(49));
+      const alice = await stage.visit("", undefined, await windowOf(t, launch));
+      await watchAlone(stage, alice, 48);
+      if (name.endsWith("Chromium")) await clearHttpCache(alice);
+      if (reloads) await alice.page.reload();
+      await stage.play(alice, [48]);
+      await assertSaved(stage, 10);
+    });
+
+for (const [name, launch] of WINDOWS.slice(0, 2))
+  fullTest(`in ${name}, a viewer who has lost all its copies downloads nothing for a peer`, async (t) => {
+    const stage = await openMappedStage(t, video(16));
+    const alice = await stage.visit("", undefined, await windowOf(t, launch));
+    await watchAlone(stage, alice, 16);
+    await alice.page.evaluate("Rivulet.current.ready");
+    if (name.endsWith("Chromium")) await clearHttpCache(alice);
+    await alice.page.evaluate(
+      "new Promise((done) => (indexedDB.deleteDatabase('rivulet').onsuccess = () => done()))",
+    );
+    assert.equal(await newcomer(stage, 4), 0);
+  });
+
+fullTest(
+  "video on the page's own origin is seeded from the HTTP cache, whose misses stay off the network",
+  async (t) => {
+    const stage = await openMappedStage(t, video(24), { isSameOrigin: true });
+    const alice = await stage.visit("", undefined, await windowOf(t, launchChromium));
+    await watchAlone(stage, alice, 24);
+    await assertSaved(stage, 10);
+    assert.deepEqual(await records(alice), []);
+    await clearHttpCache(alice);
+    await alice.page.reload();
+    await stage.play(alice, [23]);
+    assert.equal(await newcomer(stage, 4), 0);
+  },
+);
+
+fullTest("a lone viewer's segments are seeded with a published manifest too", async (t) => {
+  const segments = video(24);
+  const stage = await openMappedStage(t, segments);
+  const resources = await Promise.all(segments.map((bytes, number) => resourceOf(`${number}.ts`, bytes)));
+  stage.cdn.files.set("/video/rivulet.json", Buffer.from(formatManifest({ resources })));
+  const manifest = `data-manifest="${stage.cdn.url}/video/rivulet.json" data-stream-discovery="false"`;
+  const alice = await stage.visit(manifest);
+  await watchAlone(stage, alice, 24, records);
+  await clearHttpCache(alice);
+  await assertSaved(stage, 10, manifest);
+});
+
+fullTest(
+  "a lone viewer stores nothing of a short visit, and of a long one no more than half of its quota",
+  async (t) => {
+    const { visit, play } = await openMappedStage(t, video(20));
+    const viewer = await visit(`data-quota-bytes="${8 * SIZE}"`);
+    await play(viewer, upTo(12));
+    assert.deepEqual(await viewer.page.evaluate("indexedDB.databases()"), []);
+    await play(viewer, upTo(20).slice(12));
+    await waitFor(async () => (await indexEntries(viewer)).length >= 4);
+    assert.deepEqual(
+      (await indexEntries(viewer)).map(({ place }) => place.file),
+      ["0.ts", "1.ts", "2.ts", "3.ts"],
+    );
+  },
+);
+
+for (const [attributes, cacheControl] of [['data-store="memory"'], ['data-upload="false"'], ["", "private"]])
+  fullTest(`with ${attributes || cacheControl}, a lone viewer stores nothing`, async (t) => {
+    const { visit, play } = await openMappedStage(t, video(24), { cacheControl });
+    const viewer = await visit(attributes);
+    await play(viewer, upTo(24));
+    assert.deepEqual(await viewer.page.evaluate("indexedDB.databases()"), []);
+  });

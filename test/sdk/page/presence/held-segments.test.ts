@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate as nextTask } from "node:timers/promises";
+import { MIB } from "#sdk/base/bytes.ts";
+import { HeldSegments, type Spill } from "#sdk/page/presence/held-segments.ts";
+
+const BODY = new Uint8Array(10 * MIB);
+
+async function hold(count: number, result: () => ReturnType<Spill>, live = false) {
+  const held = new HeldSegments();
+  let spills = 0;
+  const spill = () => {
+    spills++;
+    return result();
+  };
+  for (let number = 0; number < count; number++) {
+    held.add(`${number}`, BODY, { playback: { dueInMs: 0, live } }, spill);
+    await nextTask();
+  }
+  return { spills, taken: held.take().map(({ url, body }) => `${url} ${body ? "memory" : "disk"}`) };
+}
+
+const stored = async () => ({ pieces: [], isStored: true });
+
+test("once memory is full, each segment is spilled once and handed over once", async () => {
+  assert.equal((await hold(2, stored)).spills, 0);
+  assert.deepEqual(await hold(4, stored), { spills: 4, taken: ["0 disk", "1 disk", "2 memory", "3 memory"] });
+  assert.equal((await hold(1000, stored)).taken.length, 900);
+});
+
+test("live segments are not spilled", async () => {
+  assert.equal((await hold(4, stored, true)).spills, 0);
+});
+
+test("a disk that fails or hangs costs only the earlier segments, and bounded memory", async () => {
+  const taken = ["28 memory", "29 memory"];
+  assert.deepEqual(await hold(30, () => Promise.reject(new Error("full"))), { spills: 30, taken });
+  assert.deepEqual(await hold(30, () => new Promise(() => undefined)), { spills: 10, taken });
+});
