@@ -15,7 +15,7 @@ import { medianAndRange, metric, printTable, rounded } from "./support/results.t
 
 type Round = (stage: InternetStage) => Promise<Measurements>;
 
-const { scenarios, profileName, world, runs, only, withPlain, withService } = readArguments(
+const { scenarios, profileName, world, cdn, runs, only, withPlain, withService } = readArguments(
   () => internetOptions(process.argv.slice(2)),
   USAGE,
 );
@@ -66,7 +66,7 @@ if (unmet !== undefined) {
 }
 await enterNamespaces(PRIVATE_FILES);
 
-const stage = await InternetStage.open(world);
+const stage = await InternetStage.open(world, cdn);
 const rounds = new Map<string, readonly Measurements[]>();
 for (const scenario of scenarios)
   for (let run = 1; run <= runs; run++)
@@ -83,7 +83,13 @@ const conditions = {
   worstLatenessMs: stage.network.worstLatenessMs,
   loadAverage: rounded(loadavg()[0] ?? 0),
 };
-const lastLine = JSON.stringify({ world: { name: profileName, ...world }, runs, ...results, ...conditions });
+const lastLine = JSON.stringify({
+  world: { name: profileName, ...world },
+  cdn,
+  runs,
+  ...results,
+  ...conditions,
+});
 // Browsers and servers exit with this process.
 process.stdout.write(`${lastLine}\n`, () => process.exit(0));
 

@@ -9,6 +9,8 @@ import { BYTES_PER_MBIT, type NetworkProfile } from "./profiles.ts";
 export const PUBLIC_RANGE = "198.18.0.0/15";
 /** The namespace of this process: origin, signaling and STUN. */
 export const SERVER_ADDRESS = "198.19.0.2";
+/** A second address there, for video. */
+export const CDN_ADDRESS = "198.19.0.4";
 
 /** For `enterNamespaces`: named namespaces and temporary files are stored in a file system that goes with the run. */
 export const PRIVATE_FILES = "mount -t tmpfs bench /run; mkdir /run/tmp; export TMPDIR=/run/tmp";
@@ -59,6 +61,7 @@ export class Network {
       sysctl -qw net.ipv4.tcp_notsent_lowat=16384
       ip link add wan type veth peer name server netns backbone
       ip address add ${SERVER_ADDRESS}/24 dev wan
+      ip address add ${CDN_ADDRESS}/24 dev wan
       ip link set wan up
       ip route add default via 198.19.0.1 congctl cubic`);
     await network.#addPath("origin", world.originRttMs, world.lossPercent / 2);
@@ -73,6 +76,7 @@ export class Network {
       ip rule add priority 2 iif peers lookup main
       ip rule add priority 3 iif server lookup 1
       ip rule add priority 4 to ${SERVER_ADDRESS} lookup 1
+      ip rule add priority 4 to ${CDN_ADDRESS} lookup 1
       ip rule add priority 5 lookup 2`,
       "backbone",
     );

@@ -9,7 +9,7 @@ import { startManifestWatcher } from "../manifest-watcher.ts";
 import { openMedia } from "../media-library.ts";
 import { sum } from "../results.ts";
 import { Office } from "./office.ts";
-import { SDK, SIGNAL_URL, SITE_URL } from "./site.ts";
+import { SDK, SIGNAL_URL } from "./site.ts";
 import type { InternetStage, Measurements } from "./stage.ts";
 import { conclude, LIVE, VIDEO, watch } from "./video-rounds.ts";
 import { Visitor } from "./visitor.ts";
@@ -40,8 +40,8 @@ export async function officeRound(
   const watcher = player === "rivulet" ? await startManifestWatcher(directory) : undefined;
   const stream = { folder, player, manifest: `${folder}/rivulet.json`, playlist: `${folder}/index.m3u8` };
   const named = watcher
-    ? ["--manifest", SITE_URL + stream.manifest]
-    : ["--playlist", SITE_URL + stream.playlist];
+    ? ["--manifest", stage.site.cdnUrl + stream.manifest]
+    : ["--playlist", stage.site.cdnUrl + stream.playlist];
   const stopSeeder = seeder ? await startSeeder(office, named) : undefined;
   const tabs = await watch(stage, stream, staggerMs, visitors);
   const first = channel.published.length + 1;

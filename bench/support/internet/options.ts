@@ -4,11 +4,15 @@ import { type NetworkProfile, PROFILE_NAMES, PROFILES, type ProfileName } from "
 
 const SCENARIOS = ["page", "vod", "live", "low-latency", "office", "channel"] as const;
 export type Scenario = (typeof SCENARIOS)[number];
+const CDNS = ["other", "same"] as const;
+/** Whether video is on another host than the page. */
+export type Cdn = (typeof CDNS)[number];
 
 export interface InternetOptions {
   readonly scenarios: readonly Scenario[];
   readonly profileName: ProfileName;
   readonly world: NetworkProfile;
+  readonly cdn: Cdn;
   readonly runs: number;
   /** The rounds to run, by their names in the results; undefined: all. */
   readonly only: readonly string[] | undefined;
@@ -23,6 +27,7 @@ Options:
   --world NAME    network profile: ${PROFILE_NAMES.join(", ")} (city)
   --runs N        rounds of each scenario (3)
   --only NAME,…   run only the rounds of these names, such as officeSeeder
+  --cdn NAME      the video's host: other, or the same as the page's (other)
   --plain         vod and live: also play without Rivulet
   --service       vod, live and office: also play with the manifest service, and no manifest
 These override the profile:
@@ -40,6 +45,7 @@ export function internetOptions(args: readonly string[]): InternetOptions {
       world: { type: "string", default: "city" },
       runs: { type: "string", default: "3" },
       only: { type: "string" },
+      cdn: { type: "string", default: "other" },
       plain: { type: "boolean", default: false },
       service: { type: "boolean", default: false },
       rtt: { type: "string" },
@@ -62,6 +68,7 @@ export function internetOptions(args: readonly string[]): InternetOptions {
       ...(loss !== undefined && { lossPercent: percentage(loss) }),
       ...(queue !== undefined && { queueMs: positiveInteger(queue) }),
     },
+    cdn: oneOf(values.cdn, CDNS),
     runs: positiveInteger(values.runs),
     only: values.only?.split(","),
     withPlain: values.plain,

@@ -15,7 +15,8 @@ import {
   type ResponseFilter,
   sentBytes,
 } from "./access-log.ts";
-import { SERVER_ADDRESS } from "./network.ts";
+import { CDN_ADDRESS, SERVER_ADDRESS } from "./network.ts";
+import type { Cdn } from "./options.ts";
 
 export const SDK = fileURLToPath(new URL("../../../packages/sdk/dist/", import.meta.url));
 const SIGNALING_PORT = 8443;
@@ -32,20 +33,23 @@ export class Site {
   readonly root: string;
   /** SHA-256 of the certificate's public key, in base64, for browsers to trust. */
   readonly keyHash: string;
+  /** The origin of video, playlists and their manifests. It serves `root` too. */
+  readonly cdnUrl: string;
   readonly #folder: string;
   #rounds = 0;
 
-  private constructor(folder: string, { certPath }: CertificateFiles) {
+  private constructor(folder: string, { certPath }: CertificateFiles, cdn: Cdn) {
+    this.cdnUrl = cdn === "same" ? SITE_URL : `https://${CDN_ADDRESS}`;
     this.#folder = folder;
     this.root = join(folder, "public");
     const key = new X509Certificate(readFileSync(certPath)).publicKey.export({ type: "spki", format: "der" });
     this.keyHash = createHash("sha256").update(key).digest("base64");
   }
 
-  static async start(): Promise<Site> {
+  static async start(cdn: Cdn): Promise<Site> {
     const folder = mkdtempSync(join(tmpdir(), "site-"));
-    const certificate = makeCertificate(folder, "localhost", SERVER_ADDRESS);
-    const site = new Site(folder, certificate);
+    const certificate = makeCertificate(folder, "localhost", `${SERVER_ADDRESS},IP:${CDN_ADDRESS}`);
+    const site = new Site(folder, certificate, cdn);
     mkdirSync(join(site.root, MAPPED), { recursive: true });
     for (const name of readdirSync(SDK))
       if (/^rivulet.*\.js$/.test(name)) copyFileSync(join(SDK, name), join(site.root, name));
@@ -53,8 +57,8 @@ export class Site {
     process.env.NODE_EXTRA_CA_CERTS = certificate.certPath;
     const signaling = await CliProcess.start(
       ...["--allow-origin", SITE_URL, "--trust-proxy", "loopback", "--stun-port", "3478"],
-      ...["--origins", SITE_URL, "--manifest-allow-private", "--manifest-store", join(folder, "hashes")],
-      ...["--origin-map", `${SITE_URL}${MAPPED}/=${join(site.root, MAPPED)}`],
+      ...["--origins", site.cdnUrl, "--manifest-allow-private", "--manifest-store", join(folder, "hashes")],
+      ...["--origin-map", `${site.cdnUrl}${MAPPED}/=${join(site.root, MAPPED)}`],
     );
     const configuration = join(folder, "nginx.conf");
     writeFileSync(configuration, nginxConfiguration(certificate, new URL(signaling.url).host));
@@ -119,10 +123,14 @@ http {
     ~/rivulet\\.json epoch;
     default 1d;
   }
+  map $server_addr $allowed_origin {
+    ${CDN_ADDRESS} *;
+  }
   server {
     listen 443 ssl http2;
     root public;
     expires $lifetime;
+    add_header Access-Control-Allow-Origin $allowed_origin always;
     log_not_found off;
     location ~ \\.m3u8$ {
       if ($arg__HLS_msn != "") { proxy_pass http://127.0.0.1:${PACKAGER_PORT}; }

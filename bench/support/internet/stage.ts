@@ -1,4 +1,5 @@
 import { Network } from "./network.ts";
+import type { Cdn } from "./options.ts";
 import type { NetworkProfile } from "./profiles.ts";
 import { Site } from "./site.ts";
 import { Visitor } from "./visitor.ts";
@@ -25,8 +26,8 @@ export class InternetStage {
     this.site = site;
   }
 
-  static async open(world: NetworkProfile): Promise<InternetStage> {
-    return new InternetStage(world, await Network.build(world), await Site.start());
+  static async open(world: NetworkProfile, cdn: Cdn = "same"): Promise<InternetStage> {
+    return new InternetStage(world, await Network.build(world), await Site.start(cdn));
   }
 
   /** The visitor in the home of this index, from 0 on. */

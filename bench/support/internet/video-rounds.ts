@@ -9,6 +9,7 @@ import { openMedia } from "../media-library.ts";
 import type { MediaRecipe } from "../media-recipes.ts";
 import { sum } from "../results.ts";
 import { videoSite } from "../video-site.ts";
+import { reportedPerSaved } from "./savings.ts";
 import { scriptTag } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD, SETTLE_MS } from "./stage.ts";
 import type { Tab, Visitor } from "./visitor.ts";
@@ -47,7 +48,18 @@ export async function vodRound(stage: InternetStage, player: Player): Promise<Me
       timeout: VOD.bufferedWithinMs,
     });
   const counted = video.segments.map(({ path, bytes }) => ({ path: folder + path, bytes }));
-  return conclude(stage, tabs, counted);
+  const viewers = await Promise.all(
+    tabs.map(({ page }) =>
+      page.evaluate(() => ({
+        loadedPaths: window.loadedPaths,
+        peerBytes: window.bench.report().traffic?.peerBytes ?? 0,
+      })),
+    ),
+  );
+  const measured = await conclude(stage, tabs, counted);
+  if (player === "plain") return measured;
+  const sentBytes = stage.site.sentBytes({ paths: counted.map(({ path }) => path) });
+  return { ...measured, reportedPerSaved: reportedPerSaved(viewers, counted, sentBytes) };
 }
 
 /** Viewers watch a live stream; only segments published after all have joined count. */
@@ -92,7 +104,7 @@ export async function watch(
 ): Promise<readonly Tab[]> {
   const { site } = stage;
   const { folder, player, manifest, playlist, attributes } = stream;
-  const tag = scriptTag(player === "rivulet" ? manifest : undefined, attributes);
+  const tag = scriptTag(player === "rivulet" ? site.cdnUrl + manifest : undefined, attributes);
   const tags = player === "plain" ? "" : `${tag}<script src="/rivulet-hls.js"></script>`;
   site.publish("/hls.min.js", readFileSync(HLS));
   site.publish("/player.js", await bundlePage(new URL("page/player.ts", import.meta.url), {}));
@@ -104,7 +116,7 @@ export async function watch(
   const tabs: Tab[] = [];
   for (let index = 0; index < (visitors?.length ?? VIEWERS); index++)
     tabs.push(await (visitors?.[index] ?? (await stage.visitor(index))).newTab());
-  const path = `${folder}.html?${new URLSearchParams({ playlist })}`;
+  const path = `${folder}.html?${new URLSearchParams({ playlist: site.cdnUrl + playlist })}`;
   await Promise.all(
     tabs.map((tab, index) => pause(SETTLE_MS + index * staggerMs).then(() => tab.visit(path))),
   );

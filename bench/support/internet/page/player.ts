@@ -5,6 +5,8 @@ declare global {
   interface Window {
     /** Content bytes that peers have sent, whether the player got them or not. */
     receivedPeerBytes(): number;
+    /** The path of each media segment that the player has loaded, once for each load. */
+    loadedPaths: string[];
   }
 }
 
@@ -25,9 +27,14 @@ function count(): number {
 
 rivulet?.on("stats", count);
 window.receivedPeerBytes = count;
+window.loadedPaths = [];
 
 play({
-  create: (Hls) => new Hls(),
+  create: (Hls) => {
+    const hls = new Hls();
+    hls.on(Hls.Events.FRAG_LOADED, (_, { frag }) => window.loadedPaths.push(new URL(frag.url).pathname));
+    return hls;
+  },
   traffic: () => {
     if (!rivulet) return undefined;
     const { peers, peerBytes, originBytes, uploadedBytes, wastedBytes } = rivulet.stats;
