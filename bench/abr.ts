@@ -15,6 +15,7 @@ import { ABR_PLAYERS, type AbrPlayer, abrPage } from "./support/abr-pages.ts";
 import { oneOf, positiveInteger, readArguments } from "./support/arguments.ts";
 import { runFfmpeg } from "./support/ffmpeg.ts";
 import { medianAndRange, metric, printTable } from "./support/results.ts";
+import { CDN_CORS, pageOrigin } from "./support/two-origins.ts";
 
 const DIST = fileURLToPath(new URL("../packages/sdk/dist/", import.meta.url));
 const NPM = fileURLToPath(new URL("../node_modules/", import.meta.url));
@@ -58,26 +59,27 @@ function encode(folder: string): void {
 async function watch(browser: Browser, film: string, { player, variant }: Viewing): Promise<Measured> {
   const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
   const signal = `ws://127.0.0.1:${signaling.port}`;
-  const options = {
-    plain: undefined,
-    listed: { signal, manifest: "/film/rivulet.json" },
-    unlisted: { signal, streamDiscovery: false },
-  }[variant];
   const pace = new Pace(20, FAST.bytesPerSecond);
   let kbit = 0;
   const origin = await startTestOrigin({
-    files: new Map([["/index.html", new TextEncoder().encode(abrPage(player, options))]]),
+    ...CDN_CORS,
     mounts: { "/film/": film, "/dist/": DIST, "/npm/": NPM },
     paceOf: ({ url = "" }) => {
       kbit = KBITS[Number(/chunk-stream(\d)/.exec(url)?.[1])] ?? kbit;
       return url.startsWith("/film/") ? pace : undefined;
     },
   });
+  const options = {
+    plain: undefined,
+    listed: { signal, manifest: `${origin.url}/film/rivulet.json` },
+    unlisted: { signal, streamDiscovery: false },
+  }[variant];
+  origin.files.set("/index.html", new TextEncoder().encode(abrPage(player, origin.url, options)));
   const context = await browser.createBrowserContext();
   try {
     const page = await context.newPage();
     page.on("pageerror", (error) => console.error(`${player}, ${variant}: ${error}`));
-    await page.goto(`${origin.url}/index.html`);
+    await page.goto(`${pageOrigin(origin)}/index.html`);
     await page.waitForFunction("window.video?.currentTime > 0", { polling: 100 });
     const behindS = async () => Number(await page.evaluate("performance.now() / 1000 - video.currentTime"));
     await pause(FAST.ms);

@@ -11,6 +11,7 @@ import { positiveInteger, readArguments, someOf } from "./support/arguments.ts";
 import { FILM_SECONDS, largeFiles } from "./support/large-files.ts";
 import { medianAndRange, printTable, rounded } from "./support/results.ts";
 import { inTurn } from "./support/turns.ts";
+import { CDN_CORS, pageOrigin } from "./support/two-origins.ts";
 
 const LINK = { bytesPerSecond: 500_000, latencyMs: 40 };
 const UNLIMITED = { bytesPerSecond: undefined, latencyMs: 0 };
@@ -42,6 +43,7 @@ const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.u
 const dist = path("../packages/sdk/dist/");
 const server = await startSignalingServer({ port: 0, logLevel: "warn" });
 const origin = await startTestOrigin({
+  ...CDN_CORS,
   mounts: { "/sdk/": dist, "/hls/": path("../node_modules/hls.js/dist/"), "/video/": await largeFiles() },
 });
 const chromium = await launchChromium({ args: IN_PARALLEL });
@@ -53,16 +55,16 @@ function servePage(name: string, scripts: string): void {
 servePage("plain", "");
 servePage(
   "rivulet",
-  `<script src="/sdk/rivulet.js" data-signal="${server.url}" data-manifest="/video/rivulet.json" data-worker="/rivulet-sw.js"></script>
+  `<script src="/sdk/rivulet.js" data-signal="${server.url}" data-manifest="${origin.url}/video/rivulet.json" data-worker="/rivulet-sw.js"></script>
   <script src="/sdk/rivulet-hls.js"></script>`,
 );
 origin.files.set("/rivulet-sw.js", await readFile(`${dist}rivulet-sw.js`));
 
 /** A page of a new browser profile, with all its scripts running. */
-async function open(engine: (typeof ENGINES)[number]): Promise<Page> {
+async function open(engine: (typeof ENGINES)[number], site = origin.url): Promise<Page> {
   Object.assign(origin.pace, UNLIMITED);
   const page = await (await chromium.browser.createBrowserContext()).newPage();
-  await page.goto(`${origin.url}/${engine}.html`);
+  await page.goto(`${site}/${engine}.html`);
   if (engine === "plain") return page;
   await page.evaluate("Rivulet.current.ready");
   await page.waitForFunction("navigator.serviceWorker.controller");
@@ -83,10 +85,11 @@ function frameAfter(page: Page, action: string, seconds: number): Promise<number
 }
 
 async function measure(engine: (typeof ENGINES)[number], name: Case, hasPeer: boolean) {
-  const page = await open(engine);
+  // The Service Worker leaves a cross-origin MP4 to the network.
+  const page = await open(engine, name === "ranges" ? pageOrigin(origin) : origin.url);
   if (hasPeer && engine === "rivulet") await page.waitForFunction("Rivulet.current.stats.peers.length > 0");
   Object.assign(origin.pace, LINK);
-  const url = `"/video/${CASES[name].source}"`;
+  const url = `"${origin.url}/video/${CASES[name].source}"`;
   const load =
     name === "ranges"
       ? `const hls = new Hls(); hls.loadSource(${url}); hls.attachMedia(video)`
@@ -105,7 +108,7 @@ async function seed(): Promise<void> {
   for (const name of cases)
     for (const range of SEEDED)
       await page.evaluate(
-        `Rivulet.current.fetch("/video/${CASES[name].file}", { headers: { range: "${range}" }, playback: { dueInMs: 60000 } })
+        `Rivulet.current.fetch("${origin.url}/video/${CASES[name].file}", { headers: { range: "${range}" }, playback: { dueInMs: 60000 } })
           .then((response) => response.arrayBuffer()).then(() => undefined)`,
       );
 }

@@ -8,8 +8,11 @@ import { startBittorrentTracker } from "../../test/support/third-party/bittorren
 import type { Engine } from "../../test/support/video/engines.ts";
 import { playerPages } from "../../test/support/video/player-pages.ts";
 import { openViewer, type VideoViewer, type VisitOptions } from "../../test/support/video/viewer.ts";
+import { CDN_CORS, pageOrigin } from "./two-origins.ts";
 
 const HLS = fileURLToPath(new URL("../../node_modules/hls.js/dist/", import.meta.url));
+/** Tells the origin whose link to use. It is CORS-safelisted: a custom header would add a preflight to each request. */
+const VIEWER_HEADER = "content-language";
 
 /** A viewer's connection to the origin. Connections between viewers are not limited. */
 export interface LinkOptions {
@@ -33,7 +36,7 @@ export interface VideoStageOptions {
 /** A site with a stream, what the engines need beside it, and a browser for its viewers. */
 export interface VideoStage {
   readonly origin: TestOrigin;
-  /** A viewer with its own browser context and link. */
+  /** A viewer with its own browser context and link. `playlist` and `manifest` are paths at `origin`. */
   open(visit: VisitOptions): Promise<VideoViewer>;
   /** Makes the signaling server and the tracker unreachable, so that new viewers find no peers. */
   stopSignaling(): Promise<void>;
@@ -57,9 +60,10 @@ export async function openVideoStage(options: VideoStageOptions): Promise<VideoS
       files: new Map([...pages, ...files]),
       mounts: { "/hls/": HLS },
       compress: true,
+      ...CDN_CORS,
       ...(root === undefined ? {} : { root }),
       paceOf: ({ headers, url }) => {
-        const paces = links.get(String(headers["x-viewer"]));
+        const paces = links.get(String(headers[VIEWER_HEADER]));
         return /^\/(bench|hls)\//.test(url ?? "") ? paces?.site : paces?.video;
       },
     });
@@ -77,7 +81,21 @@ export async function openVideoStage(options: VideoStageOptions): Promise<VideoS
         const site = paceOf(visit.line ?? HOME_LINK);
         links.set(viewer, { site, video: visit.videoLink ? paceOf(visit.videoLink) : site });
         const { signal, tracker } = introducers;
-        return openViewer({ browser: chromium.browser, url: origin.url, viewer, signal, tracker, visit });
+        return openViewer({
+          browser: chromium.browser,
+          url: pageOrigin(origin),
+          signal,
+          tracker,
+          visit: {
+            ...visit,
+            playlist: origin.url + visit.playlist,
+            manifest: origin.url + visit.manifest,
+            prepare: async (page) => {
+              await page.setExtraHTTPHeaders({ [VIEWER_HEADER]: viewer });
+              await visit.prepare?.(page);
+            },
+          },
+        });
       },
       stopSignaling: async () => {
         await introducers.cut();

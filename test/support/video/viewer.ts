@@ -6,7 +6,7 @@ import type { PlayerReport } from "./page/player-watch.ts";
 
 export interface VisitOptions {
   readonly engine: Engine;
-  /** Paths at the origin. */
+  /** URLs, or paths at the page's origin. */
   readonly playlist: string;
   readonly manifest: string;
   /** Rounds do not meet: each has a swarm of its own. */
@@ -53,7 +53,8 @@ const ANSWER_WITHIN_MS = 20_000;
 export async function openViewer(options: {
   readonly browser: Browser;
   readonly url: string;
-  readonly viewer: string;
+  /** Sent as `X-Viewer`, which makes cross-origin requests need a preflight. */
+  readonly viewer?: string;
   readonly signal: string;
   readonly tracker: string;
   readonly visit: VisitOptions;
@@ -63,7 +64,7 @@ export async function openViewer(options: {
   const context = await browser.createBrowserContext();
   const { page, consoleLines } = await watchedPage(context, async (page) => {
     // The origin limits each viewer's rate by this header.
-    await page.setExtraHTTPHeaders({ "X-Viewer": viewer });
+    if (viewer !== undefined) await page.setExtraHTTPHeaders({ "X-Viewer": viewer });
     await prepare?.(page);
   });
   const query = new URLSearchParams({
