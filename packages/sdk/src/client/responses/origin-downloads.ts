@@ -21,7 +21,7 @@ const MIN_EARLY_PROBE_BYTES = 512 * KIB;
 
 interface OriginDownloadsParts extends OriginCompressionParts {
   readonly bandwidth: BandwidthEstimator;
-  readonly statistics: Pick<ManifestStatistics, "originCompressed" | "originRequest">;
+  readonly statistics: Pick<ManifestStatistics, "originCompressed" | "originRequest" | "racesPeers">;
   readonly now: () => number;
   /** The beginning of a piece, where a player's own request has brought it. */
   readonly beginningOf?: (piece: number) => Uint8Array | undefined;
@@ -149,6 +149,7 @@ export class OriginDownloads {
     const { cache = "default", ...settings } = request?.request.init ?? {};
     const target = { url, sizeBytes, signal: abort.signal, init: isOwn ? { ...settings, cache } : settings };
     let isComplete = false;
+    let endRace: (() => void) | undefined;
     try {
       const probing = effect.whole ? undefined : this.#compression.probe(resource);
       if (probing) await probing;
@@ -163,11 +164,13 @@ export class OriginDownloads {
         effect.reason,
         download.isWhole ? undefined : { start, end },
       );
+      if (request?.isSegment) endRace = this.#parts.statistics.racesPeers(resource, effect);
       await this.#stream(download, target);
       isComplete = true;
       this.#input(download, { type: "origin-done", fetch });
     } catch (error) {
       if (abort.signal.aborted) return;
+      endRace?.();
       response?.end({ error });
       if (isUnreadable(error)) manifest.unreadableOrigins.add(new URL(url).origin);
       this.#input(download, { type: "origin-failed", fetch, failure: failureOf(error) });

@@ -1,6 +1,7 @@
 import { Spans } from "../../base/spans.ts";
 import type { PieceSource } from "../../engine/io.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
+import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { FallbackReason } from "../../protocol/signaling/report.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import { CAUSES, type Cause, type TransferReason } from "./cause.ts";
@@ -42,6 +43,8 @@ interface ResourceState {
   readonly peers: Map<string, number>;
   /** What the page has got of each piece since it arrived. */
   readonly delivered: Map<number, Spans>;
+  /** See `racesPeers`. */
+  readonly raced: Set<number>;
   /** Decoded bytes of compressed responses that are counted, and whose pieces have not arrived yet. */
   countedBytes: number;
 }
@@ -79,12 +82,25 @@ export class ManifestStatistics {
     for (const hook of this.#hooks) hook.onOriginRequest?.(this.#manifest, request);
   }
 
+  /**
+   * These pieces of a segment are requested from the origin. A CDN has sent so short a response before it sees a cancellation,
+   * so a peer that delivers one sooner saves nothing. Call the result if the request fails.
+   */
+  racesPeers(resource: number, { first, count }: PieceRun): () => void {
+    const { raced } = this.#stateOf(resource);
+    for (let piece = first; piece < first + count; piece++) raced.add(piece);
+    return () => {
+      for (let piece = first; piece < first + count; piece++) raced.delete(piece);
+    };
+  }
+
   /** The origin has sent the whole piece, however little of it the page reads. */
   pieceArrived(arrived: Delivered & { readonly piece: number; readonly isOnPeers?: true }): void {
     const { resource, piece, bytes, source, isOnPeers } = arrived;
     this.#resources.get(resource)?.delivered.delete(piece);
     if (source.from !== "origin") return;
     const state = this.#stateOf(resource);
+    state.raced.delete(piece);
     const countedBytes = Math.min(bytes, state.countedBytes);
     state.countedBytes -= countedBytes;
     const cause = this.#causeOf(resource);
@@ -111,6 +127,8 @@ export class ManifestStatistics {
     if (source.from === "origin" && !part)
       this.#addOrigin(state, { plainBytes: bytes, wireBytes: bytes }, this.#causeOf(resource));
     if (source.from !== "peer") return;
+    if (part && state.raced.has(part.piece))
+      return this.#addOrigin(state, { plainBytes: newBytes, wireBytes: newBytes }, this.#causeOf(resource));
     this.#add(state, "peerBytes", newBytes);
     state.peers.set(source.peer, (state.peers.get(source.peer) ?? 0) + newBytes);
   }
@@ -162,7 +180,7 @@ export class ManifestStatistics {
     let state = this.#resources.get(resource);
     if (!state) {
       const counts = { originBytes: 0, peerBytes: 0, storeBytes: 0 };
-      state = { counts, peers: new Map(), delivered: new Map(), countedBytes: 0 };
+      state = { counts, peers: new Map(), delivered: new Map(), raced: new Set(), countedBytes: 0 };
       this.#resources.set(resource, state);
     }
     return state;
