@@ -49,7 +49,7 @@ async function deliver(panel: Panel): Promise<void> {
   const images = [...document.querySelectorAll<HTMLImageElement>("img[data-rivulet]")];
   const allLoaded = Promise.all(images.map(loaded));
   // Awaited below. This prevents an unhandled rejection until then.
-  allLoaded.catch(() => {});
+  allLoaded.catch(() => undefined);
   const rivulet = await scriptTagRivulet(STARTS_WITHIN_MS);
   if (!rivulet) {
     // The script did not load: fall back to the origin.

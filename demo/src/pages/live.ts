@@ -40,7 +40,7 @@ function play({ hls, video, panel, playlistUrl, onShow }: Player): void {
   edge.addEventListener("click", () => {
     if (hls.liveSyncPosition !== null) video.currentTime = hls.liveSyncPosition;
     // Refused only where the browser wants a gesture, and this was one.
-    video.play().catch(() => {});
+    video.play().catch(() => undefined);
   });
 
   hls.on(Hls.Events.FRAG_BUFFERED, () => setText(status, ""));

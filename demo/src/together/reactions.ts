@@ -72,7 +72,7 @@ export function startReactions(room: Room, announcer: Announcer): void {
     const button = iconButton(name, picture(reaction), () => {
       show(reaction, "You");
       // A lost reaction is not worth a warning.
-      topic.send(name).catch(() => {});
+      topic.send(name).catch(() => undefined);
     });
     pageElement("#reactions").append(button);
   }

@@ -114,7 +114,7 @@ export class Receiver {
     });
     void hasDisk().then((has) => (has ? undefined : troubles.show(NO_DISK)));
     // Told by the state, too.
-    share.done.catch(() => {});
+    share.done.catch(() => undefined);
     root.replaceChildren(view.element);
     pace.now();
     return view;

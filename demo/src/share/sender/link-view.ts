@@ -40,7 +40,7 @@ export class LinkView {
       buttons,
     );
     if ("share" in navigator) {
-      const pass = (): void => void navigator.share({ title, url: link }).catch(() => {});
+      const pass = (): void => void navigator.share({ title, url: link }).catch(() => undefined);
       buttons.append(button("Share…", { icon: "send" }, pass));
     }
     const note = hasPassword

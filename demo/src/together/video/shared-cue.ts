@@ -74,7 +74,7 @@ export class SharedCue {
       // A member that does not respond is retried in the next round.
       const theirMs = await this.#room
         .ask(id, "clock", null, { timeoutMs: CLOCK_TIMEOUT_MS })
-        .catch(() => {});
+        .catch(() => undefined);
       if (!isTime(theirMs)) return;
       this.#offsets.get(id)?.add(askedMs, theirMs, this.#now());
       this.#follow();

@@ -101,7 +101,7 @@ export class HashCache {
       await rename(draft, file);
       await removeOldest(dirname(file));
     } catch {
-      await rm(draft, { force: true }).catch(() => {});
+      await rm(draft, { force: true }).catch(() => undefined);
     }
   }
 

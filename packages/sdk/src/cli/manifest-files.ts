@@ -44,14 +44,15 @@ export async function saveManifest(
   if (!isNew && (await stat(location)).mtimeMs < newestMs)
     for (const file of [location, ...precompressedNames(location)]) await touch(file);
   // Leftover parts do no harm, so a failure here is none of the command's.
-  if (isNew) await removeOldParts(folder, previous, new Set(parts.map(({ id }) => id))).catch(() => {});
+  if (isNew)
+    await removeOldParts(folder, previous, new Set(parts.map(({ id }) => id))).catch(() => undefined);
   return isNew || hasNewParts;
 }
 
 /** Deletes a manifest, and the parts that no other manifest names. */
 export async function removeManifest(location: string): Promise<void> {
   await FileChanges.apply(async (changes) => changes.delete(location));
-  await removeOldParts(dirname(location), new Set(), undefined).catch(() => {});
+  await removeOldParts(dirname(location), new Set(), undefined).catch(() => undefined);
 }
 
 /** The date of a part that no index names is the time when it was retired. Without `current`, none waits to expire. */
@@ -101,5 +102,5 @@ async function partIdsOf(location: string): Promise<ReadonlySet<string>> {
 async function touch(file: string): Promise<void> {
   // Rounded up, since a file may have been written earlier in this millisecond.
   const now = new Date(Date.now() + 1);
-  await utimes(file, now, now).catch(() => {});
+  await utimes(file, now, now).catch(() => undefined);
 }

@@ -38,8 +38,8 @@ export async function writeDraft(draft: string, content: string | Buffer, old?: 
   try {
     await handle.writeFile(content);
     // Only root may give a file away, and some file systems have neither owners nor modes.
-    if (old) await handle.chown(old.uid, old.gid).catch(() => {});
-    if (old) await handle.chmod(old.mode).catch(() => {});
+    if (old) await handle.chown(old.uid, old.gid).catch(() => undefined);
+    if (old) await handle.chmod(old.mode).catch(() => undefined);
     await handle.sync();
   } finally {
     await handle.close();

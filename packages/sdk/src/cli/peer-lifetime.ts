@@ -7,6 +7,6 @@ export async function withPlatform<T>(
   const platform = await openNodePlatform();
   const ends: (() => unknown)[] = [() => platform.close()];
   const running = work(platform, (end) => ends.unshift(end));
-  await running.catch(() => {});
+  await running.catch(() => undefined);
   return ends.reduce((result, end) => result.finally(end), running);
 }

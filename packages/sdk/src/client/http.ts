@@ -100,7 +100,7 @@ export async function* bodyOf(response: Response): AsyncGenerator<Uint8Array> {
     }
   } finally {
     // A caller that stops early needs no more of the body.
-    reader.cancel().catch(() => {});
+    reader.cancel().catch(() => undefined);
   }
 }
 

@@ -58,7 +58,10 @@ export class Lifecycle {
 
   /** Settles when the engine runs or cannot run, or at the manifest timeout. The first call starts that timeout for all. */
   waitForStart(): Promise<void> {
-    this.#starting ??= within(manifestTimeoutMs(this.#given ?? {}), this.ready.catch(Boolean));
+    this.#starting ??= within(
+      manifestTimeoutMs(this.#given ?? {}),
+      this.ready.catch(() => undefined),
+    );
     return this.#starting;
   }
 

@@ -160,7 +160,7 @@ export abstract class Rivulet {
   /** Stops using a manifest. Its pieces stay cached. Responses in flight complete, for the last 16 manifests removed. */
   async removeManifest(url: string): Promise<void> {
     const href = checkManifestUrl(url, this.#environment.pageUrl);
-    if (this.state === "starting") await this.ready.catch(Boolean);
+    if (this.state === "starting") await this.ready.catch(() => undefined);
     this.#session?.manifests.remove(href);
   }
 
@@ -428,7 +428,11 @@ export abstract class Rivulet {
   }
 
   #countUnlisted(bytes: number, cause: Cause): void {
-    if (this.state === "starting") void this.ready.then(() => this.#countUnlisted(bytes, cause), Boolean);
+    if (this.state === "starting")
+      void this.ready.then(
+        () => this.#countUnlisted(bytes, cause),
+        () => undefined,
+      );
     else if (bytes > 0) this.#session?.ledger.addUnlisted(bytes, cause);
   }
 

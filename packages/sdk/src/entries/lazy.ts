@@ -41,7 +41,7 @@ function explained<Module>(name: string, loading: Promise<Module>): Promise<Modu
 const loader: AppLoader = {
   load: (name) => explained(name, IMPORTS[name]()),
   loadApp: () => explained("app", import("../page/own-engine.ts")),
-  preload: (name) => void IMPORTS[name]().catch(Boolean),
+  preload: (name) => void IMPORTS[name]().catch(() => undefined),
   get workerUrl() {
     // Bundlers copy the file for exactly this expression. Next.js makes it a relative URL.
     const url = parseUrl(String(new URL("./rivulet-worker.js", import.meta.url)), globalThis.location?.href);

@@ -114,6 +114,10 @@ export class AppRivulet extends SharedRivulet implements Pick<Rivulet, keyof Riv
   #onceStarted(call: (engine: Rivulet) => void): void {
     const engine = this.#engine;
     if (engine) call(engine);
-    else this.#visit.awake.then(() => this.#onceStarted(call), Boolean);
+    else
+      this.#visit.awake.then(
+        () => this.#onceStarted(call),
+        () => undefined,
+      );
   }
 }

@@ -71,7 +71,7 @@ async function errorOf(obstacle: Obstacle, visit: BlockedVisit): Promise<Rivulet
       return error ? notFound(url, error) : notListed(segment, [{ file: { url }, manifest: {} }]);
     }
     case "own-tokens":
-      return void reportToken(obstacle, visit).catch(Boolean);
+      return void reportToken(obstacle, visit).catch(() => undefined);
     default:
       return obstacle satisfies never;
   }

@@ -40,7 +40,7 @@ export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScri
     forwarded.add(name);
   };
   for (const name of ["problem", "tracker", "manifests", ...page.eventNames] as const) listen(name);
-  await engine.ready.catch(Boolean);
+  await engine.ready.catch(() => undefined);
   page.eventNames.forEach(listen);
   engine.setUpload(visit.options.upload !== false);
   for (const playlist of page.stoppedTitles ?? []) engine.stopSeeding(playlist);

@@ -170,7 +170,10 @@ export class SharedRivulet {
   /** For a manifest that this tab added. */
   async removeManifest(url: string): Promise<void> {
     const href = this.#absolute(url);
-    await this.#wake().then((joined) => joined.removeManifest(href), Boolean);
+    await this.#wake().then(
+      (joined) => joined.removeManifest(href),
+      () => undefined,
+    );
   }
 
   async lookUp(url: string): Promise<number | undefined> {

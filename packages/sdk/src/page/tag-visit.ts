@@ -61,7 +61,7 @@ export class TagVisit extends Visit {
     this.requests = requests;
     this.scriptUrl = scripts.tag?.src;
     this.ipfs = this.options.gateways && loadSite(scripts).then((site) => site.serveIpfs(this));
-    this.ipfs?.catch(Boolean);
+    this.ipfs?.catch(() => undefined);
   }
 
   /** The browser's own HLS player is shared through the Service Worker alone. */

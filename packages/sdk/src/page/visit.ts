@@ -58,7 +58,10 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     this.allow();
     if (!canShare) return;
     if (Number(pageStorage.read("segments")) > Date.now())
-      this.scripts.load("stored").then(({ serveStored }) => serveStored(this), Boolean);
+      this.scripts.load("stored").then(
+        ({ serveStored }) => serveStored(this),
+        () => undefined,
+      );
     // A video's start from before the visitor's consent is never reported.
     for (const start of this.media.seen.values()) if (start.playingMs) delete start.sinceMs;
     if (this.isWanted || this.page.signal.aborted) this.wake();
@@ -203,7 +206,10 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   }
 
   #whenAwake(timeoutAt: number): Promise<void> {
-    return within(timeoutAt - performance.now(), this.awake.catch(Boolean));
+    return within(
+      timeoutAt - performance.now(),
+      this.awake.catch(() => undefined),
+    );
   }
 
   #count(reason: FallbackReason, bytes: number): void {

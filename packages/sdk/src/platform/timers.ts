@@ -16,7 +16,11 @@ export function sleep(ms: number): Promise<void> {
 /** Resolves after this time, ms, or as soon as the signal aborts. */
 export async function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
   const end = deferred();
-  if (!signal?.aborted) await within(ms, abortable(end.promise, signal).catch(Boolean));
+  if (!signal?.aborted)
+    await within(
+      ms,
+      abortable(end.promise, signal).catch(() => undefined),
+    );
   end.resolve();
 }
 

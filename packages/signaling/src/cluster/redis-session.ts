@@ -83,7 +83,7 @@ export class RedisSession {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     const client = this.#pair?.publisher.client;
-    if (client?.isReady) await within(CLOSE_TIMEOUT_MS, client.close()).catch(() => {});
+    if (client?.isReady) await within(CLOSE_TIMEOUT_MS, client.close()).catch(() => undefined);
     this.#life.abort();
   }
 

@@ -127,7 +127,7 @@ export class Checklist {
       async () => stop(withoutValue(id, await finding)),
     );
     // A bug surfaces in `results`, when it is this check's turn.
-    value.catch(() => {});
+    value.catch(() => undefined);
     this.#findings.set(id, finding);
     return value;
   }

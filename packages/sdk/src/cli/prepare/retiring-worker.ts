@@ -8,7 +8,7 @@ export const RETIRING_WORKER: string = `// This site no longer uses Rivulet. Thi
   const isStandalone = /\\/rivulet-sw[^/]*$/.test(self.location.pathname);
   const install = async () => {
     // Activation would interrupt a download.
-    await self.navigator.locks?.request("rivulet-downloads", () => {}).catch(() => {});
+    await self.navigator.locks?.request("rivulet-downloads", () => {}).catch(() => undefined);
     if (isStandalone) self.skipWaiting();
   };
   const activate = async () => {
@@ -17,7 +17,7 @@ export const RETIRING_WORKER: string = `// This site no longer uses Rivulet. Thi
       request.onsuccess = request.onerror = request.onblocked = resolve;
       // The site's requests wait for activation, and a queued deletion fires no event.
       self.setTimeout(resolve, 1000);
-    }).catch(() => {});
+    }).catch(() => undefined);
     if (!isStandalone) return;
     // A cached page that still has the script tag waits for a controller.
     await self.clients.claim();

@@ -75,7 +75,7 @@ export async function watchUploads(options: WatchOptions, { stderr }: Terminal):
       // A signal does not wait for a large file to be hashed.
       const scanMs = await Promise.race([update(), stopped.then(() => 0)]);
       const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * scanMs);
-      await setTimeout(pauseMs, undefined, { signal }).catch(() => {});
+      await setTimeout(pauseMs, undefined, { signal }).catch(() => undefined);
     }
   } finally {
     stop();

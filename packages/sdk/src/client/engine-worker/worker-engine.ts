@@ -148,7 +148,10 @@ export class WorkerEngine implements RunningEngine {
 
   async close(): Promise<void> {
     this.#listener = undefined;
-    await within(LAST_WRITES_MS, this.#call("close", []).catch(Boolean));
+    await within(
+      LAST_WRITES_MS,
+      this.#call("close", []).catch(() => undefined),
+    );
     if (this.#peers.size === 0) return this.end();
     this.#peersGone = deferred();
     void within(BYE_MS, this.#peersGone.promise).then(() => this.end());

@@ -96,7 +96,10 @@ export class Manifests {
       if (this.#named.get(url) === named) this.#named.delete(url);
       throw error;
     });
-    named.awaited = within(this.#ports.waitMs, named.loading.catch(Boolean)).then(() => {
+    named.awaited = within(
+      this.#ports.waitMs,
+      named.loading.catch(() => undefined),
+    ).then(() => {
       named.awaited = undefined;
     });
     return named.loading;

@@ -9,7 +9,7 @@ export class WaitingSegments {
   async hold(start: Promise<unknown>): Promise<boolean> {
     if (this.#count >= MAX_WAITING) return false;
     this.#count++;
-    await start.catch(Boolean);
+    await start.catch(() => undefined);
     this.#count--;
     return true;
   }

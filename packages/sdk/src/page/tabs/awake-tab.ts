@@ -58,7 +58,7 @@ export class AwakeTab {
     visit.onHeld = () => void seedHeld(visit, this.page);
     visit.onHeld();
     // A follower has no use for its socket.
-    void this.page.ready.catch(Boolean).then(() => visit.waiting?.stop());
+    void this.page.ready.catch(() => undefined).then(() => visit.waiting?.stop());
   }
 
   /** Calls `connect` for each engine of this tab, also for one that runs already, and again when that has recovered. */

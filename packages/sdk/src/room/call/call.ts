@@ -46,7 +46,7 @@ export function joinCall(room: Room<object>): Call {
 
 /** A member that was out of sight when the call was left would else keep its streams. */
 function repeatBye(topic: Topic<Signal>, to: MemberId): void {
-  topic.send({ type: "bye" }, { to }).catch(() => {});
+  topic.send({ type: "bye" }, { to }).catch(() => undefined);
 }
 
 /** Kept while a member is in the room, so that it gains nothing by leaving the call and joining it again. */
@@ -211,7 +211,7 @@ class RoomCall implements Call {
   #signal(to: MemberId, signal: Signal): void {
     const contact = this.#contacts.get(to);
     const sending = this.#topic.send(signal, { to });
-    if (!contact) return void sending.catch(() => {});
+    if (!contact) return void sending.catch(() => undefined);
     contact.signalsInFlight++;
     sending
       .catch(() => {

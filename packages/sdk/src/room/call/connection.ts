@@ -212,7 +212,7 @@ export class Connection {
       if (++this.#candidates > MAX_CANDIDATES) return;
       const candidate = belowPeerReflexive(signal.candidate);
       // All sections are bundled on the first. A browser may refuse one kind of address, and use the others.
-      return rtc.addIceCandidate({ candidate, sdpMLineIndex: 0 }).catch(() => {});
+      return rtc.addIceCandidate({ candidate, sdpMLineIndex: 0 }).catch(() => undefined);
     }
     const type = signal.type === "answer" ? "answer" : "offer";
     if (type === "offer" && rtc.signalingState !== "stable") return;

@@ -81,7 +81,7 @@ export async function offerLink(
   };
   const done = serve().finally(() => connection.close());
   // Callers need not wait for it.
-  done.catch(() => {});
+  done.catch(() => undefined);
   const cancel = (): void => end(new RivuletError("aborted", "The code was cancelled."));
   return { code: writeCode(code), expiresAt, done, cancel };
 }

@@ -26,7 +26,7 @@ export async function* readAhead<T>(
     if (piece >= pieceCount) return undefined;
     const reading = read(piece, buffers[piece % 2] as Buffer);
     // It is awaited when the next piece is requested; until then a failure must not count as unhandled.
-    reading.catch(() => {});
+    reading.catch(() => undefined);
     return reading;
   };
   let next = start(0);
@@ -38,6 +38,6 @@ export async function* readAhead<T>(
     }
   } finally {
     // The caller may close the files now.
-    await next?.catch(() => {});
+    await next?.catch(() => undefined);
   }
 }

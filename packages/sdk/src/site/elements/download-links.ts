@@ -31,9 +31,11 @@ export class DownloadLinks {
   constructor(source: AssetSource, files: Files) {
     this.#source = source;
     this.#files = files;
-    void source.controlled.catch(Boolean).then(() => {
-      this.#mayBeControlledSoon = false;
-    });
+    void source.controlled
+      .catch(() => undefined)
+      .then(() => {
+        this.#mayBeControlledSoon = false;
+      });
   }
 
   /** A click is decided immediately, so the link's part of the manifest is loaded before it. */
@@ -94,7 +96,10 @@ export class DownloadLinks {
     const worker = source.serviceWorker?.();
     if (worker && !this.#support?.needsFrame) return void announceDownload(worker, click);
     event.preventDefault();
-    const controlled = within(START_TIMEOUT_MS, source.controlled.catch(Boolean));
+    const controlled = within(
+      START_TIMEOUT_MS,
+      source.controlled.catch(() => undefined),
+    );
     downloadInFrame(
       controlled.then(() => source.serviceWorker?.()),
       click,

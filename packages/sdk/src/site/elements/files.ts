@@ -62,9 +62,11 @@ export class Files {
 
   async #start(): Promise<void> {
     // After a failure nothing is listed, unless the manifest comes late.
-    const ready = this.#source.ready.catch(Boolean).then(() => {
-      this.#isEngineReady = true;
-    });
+    const ready = this.#source.ready
+      .catch(() => undefined)
+      .then(() => {
+        this.#isEngineReady = true;
+      });
     this.#isControlled = await this.#source.controlled.catch(() => false);
     if (!this.#isControlled) await ready;
   }

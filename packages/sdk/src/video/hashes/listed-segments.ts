@@ -167,7 +167,10 @@ export class ListedSegments {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.open.then((open) => this.#parts.session.contents.drop(open), Boolean);
+    this.open.then(
+      (open) => this.#parts.session.contents.drop(open),
+      () => undefined,
+    );
   }
 
   #add(path: string, file: FileHashes): number {

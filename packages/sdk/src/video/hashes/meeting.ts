@@ -41,14 +41,17 @@ export class Meeting {
   constructor(title: string, parts: MeetingParts) {
     this.#parts = parts;
     this.#title = title;
-    void parts.open.then((open) => {
-      open.onCompany = (hasCompany) => {
-        this.hasCompany = hasCompany;
-        if (hasCompany) this.#met.resolve();
-        else this.#met = deferred();
-        if (hasCompany) parts.onNews(true);
-      };
-    }, Boolean);
+    void parts.open.then(
+      (open) => {
+        open.onCompany = (hasCompany) => {
+          this.hasCompany = hasCompany;
+          if (hasCompany) this.#met.resolve();
+          else this.#met = deferred();
+          if (hasCompany) parts.onNews(true);
+        };
+      },
+      () => undefined,
+    );
     this.#unlisten = [
       parts.emitter.on("tracker", ({ state }) => state === "up" && this.hasCompany && parts.onNews(true)),
       parts.emitter.on("peer-connected", () => {

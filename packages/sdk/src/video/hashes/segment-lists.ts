@@ -115,7 +115,7 @@ export class SegmentLists {
         track.pushed = segments[0];
         return this.#parts.onList(segments, pushed);
       })
-      .catch(Boolean)
+      .catch(() => undefined)
       .then(() => track.onPushed?.());
   };
 

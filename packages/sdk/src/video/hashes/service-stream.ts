@@ -172,7 +172,10 @@ export class ServiceStream implements StreamHashes {
   ): Promise<Response | undefined> {
     const { url } = wait.request;
     const { range } = segment;
-    this.#segments.open.then((open) => notePlayed(this.#parts, open), Boolean);
+    this.#segments.open.then(
+      (open) => notePlayed(this.#parts, open),
+      () => undefined,
+    );
     if (reuse?.by === "http-cache") return undefined;
     const { file, isReused } = await this.#hashesOf(segment, wait, reuse);
     if (!file || this.#hasLeft) return undefined;
@@ -186,7 +189,7 @@ export class ServiceStream implements StreamHashes {
         responseUrl: isWhole ? url : undefined,
         hasBytes: true,
       };
-      if (!isReused) this.#stored.keep(segment, received).catch(Boolean);
+      if (!isReused) this.#stored.keep(segment, received).catch(() => undefined);
       this.#offerEarlier(segment);
     };
     this.#offer(segment, true);
@@ -220,7 +223,7 @@ export class ServiceStream implements StreamHashes {
       request,
       () => environment.fetch(marked(url), { ...init, headers, signal, cache: "no-cache" }),
       {
-        keep: (url, bytes, details) => session.keep({ ...details, url, bytes }).catch(Boolean),
+        keep: (url, bytes, details) => session.keep({ ...details, url, bytes }).catch(() => undefined),
         bypassed: (bytes) => session.ledger.addUnlisted(bytes, "not-listed"),
       },
     );
@@ -261,10 +264,13 @@ export class ServiceStream implements StreamHashes {
   }
 
   #offerEarlier(segment: PlayedSegment): void {
-    this.#stored.offerTrack(segment).then((places) => {
-      for (const place of places) this.#report.offers(place);
-      if (places.length > 0 && this.#meeting.hasCompany && !this.#hasLeft) this.#sendOffers();
-    }, Boolean);
+    this.#stored.offerTrack(segment).then(
+      (places) => {
+        for (const place of places) this.#report.offers(place);
+        if (places.length > 0 && this.#meeting.hasCompany && !this.#hasLeft) this.#sendOffers();
+      },
+      () => undefined,
+    );
   }
 
   /** `mayBeStored`: the service then revalidates it, as the origin does for the HTTP cache. That needs no peer. */

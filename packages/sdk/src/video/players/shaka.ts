@@ -105,7 +105,10 @@ export function rivuletShaka(
     if (!isAttached || request.method !== "GET" || request.body) return schemePlugin.http(...args);
     const loadPlainly = () => {
       const operation = schemePlugin.http(...args);
-      operation.promise.then(({ data }) => isAttached && guarded.bypassed(data.byteLength), Boolean);
+      operation.promise.then(
+        ({ data }) => isAttached && guarded.bypassed(data.byteLength),
+        () => undefined,
+      );
       return operation;
     };
     return guarded.guard(() => sharedLoad(context, args, loadPlainly)) ?? loadPlainly();

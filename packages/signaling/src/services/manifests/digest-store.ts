@@ -60,7 +60,7 @@ export class DigestStore {
     if (json === undefined || checksum !== keyFor(FORMAT, id, json)) return undefined;
     // Eviction goes by this time.
     const now = new Date();
-    await utimes(path, now, now).catch(() => {});
+    await utimes(path, now, now).catch(() => undefined);
     return JSON.parse(json, (name, value) =>
       name === "root" || name === "hashes" ? new Uint8Array(Buffer.from(value, "base64")) : value,
     );
