@@ -36,6 +36,7 @@ const MAX_TITLES = 8;
 /** See `Visit`. */
 interface StoredVisit {
   readonly options: GivenOptions;
+  readonly page: { readonly signal: AbortSignal };
   readonly account: Account;
   readonly held: Pick<HeldSegments, "latest" | "add">;
   readonly waiting: { readonly presence: Pick<WaitingPresence, "welcome"> } | undefined;
@@ -50,7 +51,7 @@ export function serveStored(visit: StoredVisit): void {
   if (!mayStore(visit.options)) return;
   const reader = new StoredReader(visit);
   visit.stored = async (url, init) => {
-    const response = await reader.fetch(url, init);
+    const response = await reader.fetch(url, init).catch(() => undefined);
     init.signal?.throwIfAborted();
     return response;
   };
@@ -86,7 +87,7 @@ class StoredReader {
         (bytes) => visit.bypassed(bytes),
       );
     if (reuse?.by !== "store") return undefined;
-    const response = await readSegment(reuse.entry.file, url).catch(() => undefined);
+    const response = await readSegment(reuse.entry.file, url);
     if (!response) return undefined;
     visit.account.add("storeBytes", reuse.entry.file.sizeBytes);
     // An engine that comes later then seeds the track.
@@ -99,7 +100,7 @@ class StoredReader {
 
   #compareHeld(): void {
     for (const held of this.#visit.held.latest) {
-      const { url, body, sizeBytes, details } = held;
+      const { url, body, sizeBytes, details, loadedAt } = held;
       const { playback, offset, headers } = details;
       if (this.#compared.has(held) || !(body instanceof Uint8Array) || !sizeBytes || playback?.live) continue;
       this.#compared.add(held);
@@ -109,12 +110,13 @@ class StoredReader {
           file: await hashFile(body, sha256),
           lastModified: new Headers(headers).get("last-modified"),
         }),
+        performance.now() - loadedAt,
       );
     }
   }
 
   #indexOf(url: string, playback: Playback | undefined): TitleIndex {
-    const { options, waiting } = this.#visit;
+    const { options, waiting, page } = this.#visit;
     const service = waiting?.presence.welcome?.manifests;
     // The server's rules can change the segments' names.
     if (service && !this.#service && service.ignoreQuery.length + service.ignorePath.length > 0)
@@ -122,7 +124,8 @@ class StoredReader {
     this.#service ??= service;
     const names = canonicalNames(playlistOrFolder(url, playback), this.#service, options);
     const index =
-      this.#titles.get(names.title) ?? new TitleIndex({ names, hasher: sha256, lasting: this.#lasting });
+      this.#titles.get(names.title) ??
+      new TitleIndex({ names, hasher: sha256, lasting: this.#lasting, signal: page.signal });
     dropOldest(this.#titles.set(names.title, index), MAX_TITLES);
     return index;
   }

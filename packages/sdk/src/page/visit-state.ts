@@ -23,7 +23,7 @@ export class VisitState {
   /** Empty for a module. */
   declare readonly siteOptions: SiteOptions;
   readonly base = pageUrl();
-  readonly held = new HeldSegments();
+  readonly held = new HeldSegments(() => this.onHeld?.());
   readonly media = new EarlyMedia();
   readonly plugins: WaitingPlugin[] = [];
   account = new Account();

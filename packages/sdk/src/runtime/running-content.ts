@@ -87,10 +87,20 @@ export function localContent(parts: LocalContentParts) {
     },
     keepSegment(resource: number, cachedUrl?: string): void {
       if (!geometry.hasResource(resource)) return;
-      if (!cachedUrl)
-        return void segments.save(resource, (piece) => pieces.read(piece)).catch(() => undefined);
-      segments.addCached(resource, cachedUrl);
-      for (const piece of piecesIn(geometry.piecesOf(resource))) input({ type: "found", content, piece });
+      const all = piecesIn(geometry.piecesOf(resource));
+      const offer = () => {
+        for (const piece of all)
+          if (geometry.has(piece) && !has(piece)) input({ type: "found", content, piece });
+      };
+      if (cachedUrl) {
+        segments.addCached(resource, cachedUrl);
+        return offer();
+      }
+      // A page may have stored it after the engine has read the store's index.
+      segments
+        .save(resource, (piece) => pieces.read(piece))
+        .then((isStored) => isStored && offer())
+        .catch(() => undefined);
     },
     close(): void {
       input({ type: "content-removed", content });

@@ -36,14 +36,18 @@ export class StoredSegments {
     this.#cached.set(this.#parts.geometry.resource(resource), url);
   }
 
-  /** `read`: gives a verified piece. */
-  async save(resource: number, read: (piece: number) => Promise<Uint8Array | undefined>): Promise<void> {
+  /** `read`: gives a verified piece. Resolves with whether the store has the segment. */
+  async save(resource: number, read: (piece: number) => Promise<Uint8Array | undefined>): Promise<boolean> {
     const { geometry, disk } = this.#parts;
     const key = keyOf(geometry.resource(resource));
     const { first, count } = geometry.piecesOf(resource);
-    if (!disk || (await disk.present([key], true)).size > 0) return disk?.touch([key]);
+    if (!disk) return false;
+    disk.touch([key]);
+    if ((await disk.present([key], true)).size > 0) return true;
     const pieces = await Promise.all(Array.from({ length: count }, (_, at) => read(first + at)));
-    if (pieces.every((piece) => piece !== undefined)) await disk.put(key, concatBytes(pieces));
+    if (!pieces.every((piece) => piece !== undefined)) return false;
+    await disk.put(key, concatBytes(pieces));
+    return true;
   }
 
   /** For each piece, whether it is here. */

@@ -19,14 +19,14 @@ const segmentOf = (name: string) => ({
 /** Returns a function that opens a page. Its argument is what the origin has then. */
 function openBrowser() {
   const lasting = { index: memorySegmentIndex(), storage: memoryStorage() };
-  return ({ bytes = "first", lastModified = "Monday" } = {}) => {
-    const index = new TitleIndex({ names, hasher: sha256, lasting });
+  return ({ bytes = "first", lastModified = "Monday", signal = new AbortController().signal } = {}) => {
+    const index = new TitleIndex({ names, hasher: sha256, lasting, signal });
     const versionOf = async (name: string) => ({ file: await hashFile(Buffer.from(bytes + name), sha256) });
     const details = () => ({ place: placeOf(names.title), freshUntil: Date.now() + 10 * minute });
     return {
-      async fromOrigin(name: string) {
+      async fromOrigin(name: string, ageMs = 0) {
         const version = { ...(await versionOf(name)), lastModified };
-        await index.compare(segmentOf(name), async () => version);
+        await index.compare(segmentOf(name), async () => version, ageMs);
         await index.add(segmentOf(name), { ...version, ...details(), keptIn: "both" });
       },
       async fromPeer(name: string) {
@@ -73,6 +73,26 @@ test("a segment of one viewing says nothing about those of another", async () =>
   const third = open({ bytes: "second" });
   await third.fromOrigin("v8");
   assert.deepEqual([await third.source("v9"), await third.source("v1")], ["store", "service"]);
+});
+
+test("a segment that the page has held for long is no evidence", async () => {
+  const page = (await afterOneViewing()).open();
+  await page.fromOrigin("v0", 3 * minute);
+  assert.equal(await page.source("v1"), "service");
+});
+
+test("an outdated segment stays so when the HTTP cache serves it again", async () => {
+  const { open } = await afterOneViewing();
+  await open({ bytes: "second" }).fromOrigin("v2");
+  const page = open();
+  await page.fromOrigin("v0");
+  assert.equal(await page.source("v0"), "revalidation");
+});
+
+test("a page that has ended writes nothing", async () => {
+  const { open } = await afterOneViewing();
+  await open({ signal: AbortSignal.abort() }).fromPeer("v7");
+  assert.equal(await open().source("v7"), undefined);
 });
 
 test("a segment with another signature, or with none, needs the service's hash", async () => {

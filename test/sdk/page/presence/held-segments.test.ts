@@ -7,7 +7,7 @@ import { HeldSegments, type Spill } from "#sdk/page/presence/held-segments.ts";
 const BODY = new Uint8Array(10 * MIB);
 
 async function hold(count: number, result: () => ReturnType<Spill>, live = false) {
-  const held = new HeldSegments();
+  const held = new HeldSegments(() => undefined);
   let spills = 0;
   const spill = () => {
     spills++;
@@ -26,6 +26,15 @@ test("once memory is full, each segment is spilled once and handed over once", a
   assert.equal((await hold(2, stored)).spills, 0);
   assert.deepEqual(await hold(4, stored), { spills: 4, taken: ["0 disk", "1 disk", "2 memory", "3 memory"] });
   assert.equal((await hold(1000, stored)).taken.length, 900);
+});
+
+test("a segment that reaches the disk after the engine has started is handed over then", async () => {
+  const late: string[] = [];
+  const held: HeldSegments = new HeldSegments(() => late.push(...held.take().map(({ url }) => url)));
+  for (const url of ["0", "1", "2"]) held.add(url, BODY, {}, stored);
+  assert.equal(held.take().length, 2);
+  await nextTask();
+  assert.deepEqual(late, ["0"]);
 });
 
 test("live segments are not spilled", async () => {

@@ -31,3 +31,8 @@ for (const name of [
 test("a segment whose name has no order stands only for itself", () => {
   assert.deepEqual(taken(["a8f3.ts", "c21e.ts"], "a8f3.ts"), ["a8f3.ts"]);
 });
+
+test("the playlist's next segment shows which number is not the rendition's", () => {
+  const tracks = new EarlierTracks([360, 720, 1080].map((height) => ({ key: `${CDN}${height}/1.ts` })));
+  assert.deepEqual(tracks.take(`${CDN}360/1.ts`, `${CDN}360/2.ts`), []);
+});

@@ -32,25 +32,27 @@ async function openBrowser(t: TestContext, cacheControl: string) {
   const index = memorySegmentIndex();
   const environment = { store: async () => store, storage: memoryStorage(), segmentIndex: index };
   const open = () => site.viewer({ store: "indexeddb" }, environment);
+  const whenStored = ({ length }: readonly TestSegment[]) =>
+    waitFor(() => store.pieces.size >= length && index.segments.size >= length);
   /** One page's life. Its first segment does not wait for the server's welcome. */
   async function visit(segments: readonly TestSegment[]) {
     const { rivulet, load, play, serviceRequests } = open();
     await load(FILM, segments.slice(0, 1));
     await play(FILM, segments.slice(1));
     const { storeBytes } = rivulet.stats;
-    await waitFor(() => cacheControl !== "no-cache" || store.pieces.size >= segments.length);
+    if (cacheControl === "no-cache") await whenStored(segments);
     await rivulet.destroy();
     return { stored: storeBytes / SEGMENT_BYTES, hasAsked: serviceRequests().length > 0 };
   }
-  return { ...site, film, store, index, open, visit };
+  return { ...site, film, store, index, open, visit, whenStored };
 }
 
 test("once the first segment matches, a reload takes the others from the store without any request, and each is one record", async (t) => {
-  const { film, visit, copies, store, open } = await openBrowser(t, "max-age=3600");
+  const { film, visit, copies, store, open, whenStored } = await openBrowser(t, "max-age=3600");
   const segments = film();
   const first = open();
   await first.load(FILM, segments);
-  await waitFor(() => store.pieces.size === segments.length);
+  await whenStored(segments);
   await first.rivulet.destroy();
   assert.deepEqual(await visit(segments), { stored: 7, hasAsked: false });
   assert.deepEqual(copies(segments), [2, 1, 1, 1, 1, 1, 1, 1]);
@@ -77,11 +79,11 @@ for (const cacheControl of ["no-store", "private, max-age=3600"])
   });
 
 test("a page seeds what an earlier page has stored, without playing it again", async (t) => {
-  const { film, viewer, store, open } = await openBrowser(t, "max-age=3600");
+  const { film, viewer, open, whenStored } = await openBrowser(t, "max-age=3600");
   const segments = film();
   const first = open();
   await first.load(FILM, segments);
-  await waitFor(() => store.pieces.size === segments.length);
+  await whenStored(segments);
   await first.rivulet.destroy();
   await open().load(FILM, segments.slice(-1));
   const bob = viewer();
@@ -118,11 +120,11 @@ test("with a new signature, the service's hashes allow the stored segments", asy
 });
 
 test("segments that the browser has evicted come from a peer when they are played again", async (t) => {
-  const { film, viewer, store, open } = await openBrowser(t, "max-age=3600");
+  const { film, viewer, store, open, whenStored } = await openBrowser(t, "max-age=3600");
   const segments = film(4);
   const first = open();
   await first.load(FILM, segments);
-  await waitFor(() => store.pieces.size === segments.length);
+  await whenStored(segments);
   await first.rivulet.destroy();
   for (const key of [...store.pieces.keys()]) await store.delete(key);
   await viewer().load(FILM, segments);
@@ -142,11 +144,11 @@ test("a viewer who does not upload stores no copy of the origin's segments", asy
 });
 
 test("a damaged record is replaced from the origin", async (t) => {
-  const { film, visit, store, open, copies } = await openBrowser(t, "max-age=3600");
+  const { film, visit, store, open, copies, whenStored } = await openBrowser(t, "max-age=3600");
   const segments = film(2);
   const first = open();
   await first.load(FILM, segments);
-  await waitFor(() => store.pieces.size === segments.length);
+  await whenStored(segments);
   await first.rivulet.destroy();
   for (const bytes of store.pieces.values()) bytes.fill(0);
   assert.equal((await visit(segments)).stored, 0);

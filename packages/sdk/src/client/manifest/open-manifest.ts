@@ -182,8 +182,8 @@ export class OpenManifest {
     if (resource === undefined) return false;
     if (bytes.byteLength === 0) {
       const isWhole = hashed?.sizeBytes === this.manifest.resource(resource).sizeBytes;
-      // The engine has found those of the store itself.
-      if (isWhole && !hashed.isStored && this.#parts.environment.canReadHttpCache?.(url))
+      if (isWhole && hashed.isStored) this.engine.keepSegment(resource);
+      else if (isWhole && this.#parts.environment.canReadHttpCache?.(url))
         this.engine.keepSegment(resource, url);
       return true;
     }

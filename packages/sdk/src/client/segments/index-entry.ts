@@ -1,10 +1,13 @@
 import { equalBytes, toHex } from "../../base/bytes.ts";
-import { second } from "../../base/time.ts";
+import { minute, second } from "../../base/time.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import { lifetimeMs } from "../../platform/origin/freshness.ts";
 import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import type { SegmentDetails } from "./playback.ts";
 import { keyOfSegment, type SegmentAddress } from "./played-segment.ts";
+
+/** A longer pause ends a viewing, and the evidence that its title is unchanged. */
+export const MAX_PAUSE_MS = 2 * minute;
 
 /** What tells one version of a segment from another. */
 export type SegmentVersion = Pick<IndexedSegment, "file" | "lastModified">;
@@ -41,7 +44,9 @@ export function isSameVersion(a: SegmentVersion, b: SegmentVersion): boolean {
 
 /** The entry for a segment that was loaded again. An unchanged one stays evidence for the others of its viewing. */
 export function updatedEntry(known: IndexedSegment | undefined, loaded: IndexedSegment): IndexedSegment {
-  if (!known || known.isOutdated || !isSameVersion(known, loaded)) return loaded;
+  if (!known || !isSameVersion(known, loaded)) return loaded;
+  // The old version may have come from the HTTP cache again.
+  if (known.isOutdated) return loaded.loadedAt < known.freshUntil ? known : loaded;
   return {
     ...loaded,
     viewing: known.viewing,

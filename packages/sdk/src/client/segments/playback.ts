@@ -61,6 +61,8 @@ export interface SegmentTiming {
 export interface KeptDetails extends SegmentDetails {
   /** The page loaded it before the engine ran, and the account has its bytes already. It is only seeded. */
   readonly isCounted?: boolean;
+  /** How long ago the player got it, if the page has held it since. */
+  readonly ageMs?: number;
   /** It comes without its bytes, which are on disk. Without these either, only its track is seeded. */
   readonly hashed?: HashedSegment | undefined;
 }

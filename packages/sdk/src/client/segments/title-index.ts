@@ -8,7 +8,7 @@ import type { PlainGet } from "../http.ts";
 import type { PageStorage } from "../page-storage.ts";
 import { parseSegmentUrl, segmentUrl } from "./byte-ranges.ts";
 import type { CanonicalNames } from "./canonical-names.ts";
-import { hashUrl, isSameVersion, type SegmentVersion, updatedEntry } from "./index-entry.ts";
+import { hashUrl, isSameVersion, MAX_PAUSE_MS, type SegmentVersion, updatedEntry } from "./index-entry.ts";
 import type { PlayedSegment, SegmentAddress } from "./played-segment.ts";
 
 const MAX_SEGMENTS = 4096;
@@ -18,8 +18,6 @@ const MAX_UNSTORED_SEGMENTS = 1000;
 const LOOKUP_MS = second / 4;
 /** After this time the page continues without what earlier pages have stored. */
 const LOAD_MS = 5 * second;
-/** After a longer pause, the title has to be confirmed again. */
-const MAX_PAUSE_MS = 2 * minute;
 /** For this long 0.3.0 reused the segments that it listed in the page's storage, by hashes of their URLs. */
 const RELEASED_MS = 10 * minute;
 
@@ -35,6 +33,8 @@ interface TitleIndexParts {
   readonly hasher: Hasher;
   /** Undefined where nothing may be kept for the next page. */
   readonly lasting: LastingIndex | undefined;
+  /** Nothing is written once it has aborted, because `forget` may follow. */
+  readonly signal: AbortSignal;
 }
 
 export type GroupedSegment = Pick<PlayedSegment, "url" | "range" | "group">;
@@ -95,7 +95,8 @@ export class TitleIndex {
     const entry = this.#entries.get(key);
     // Another signature may be that of a user without access.
     if (entry?.urlHash !== urlHash) return { by: "service" };
-    if (entry.isOutdated) return { by: "revalidation" };
+    const now = Date.now();
+    if (entry.isOutdated) return now < entry.freshUntil ? { by: "revalidation" } : undefined;
     const scope = scopeOf(entry, segment);
     const mayBeCached = entry.keptIn !== "store";
     // At the start and after a seek, new evidence costs no more than the player pays without Rivulet.
@@ -103,22 +104,28 @@ export class TitleIndex {
       this.#confirmed.delete(scope);
       return { by: "http-cache" };
     }
-    const now = Date.now();
     if (now < entry.loadedAt || now >= entry.freshUntil || init?.cache === "no-cache")
       return { by: "service" };
     if (this.#confirmed.has(scope)) return { by: "store", entry };
     return { by: mayBeCached ? "http-cache" : "service" };
   }
 
-  /** The player has loaded a segment itself. True if the index has the same version. `versionOf` is called only for a known one. */
-  async compare(segment: GroupedSegment, versionOf: () => Promise<SegmentVersion>): Promise<boolean> {
+  /**
+   * The player has loaded a segment itself, `ageMs` ago. True if the index has the same version. `versionOf` is called only for a
+   * segment that is in the index.
+   */
+  async compare(
+    segment: GroupedSegment,
+    versionOf: () => Promise<SegmentVersion>,
+    ageMs = 0,
+  ): Promise<boolean> {
     let isSame = false;
     await this.#serially(async () => {
       const entry = this.#entries.get(this.keyOf(segment));
       if (!entry || entry.isOutdated) return;
       isSame = isSameVersion(entry, await versionOf());
-      if (isSame) this.#confirmed.add(scopeOf(entry, segment));
-      else this.#discard();
+      if (!isSame) this.#discard();
+      else if (ageMs <= MAX_PAUSE_MS) this.#confirmed.add(scopeOf(entry, segment));
     });
     return isSame;
   }
@@ -127,7 +134,7 @@ export class TitleIndex {
     segment: GroupedSegment,
     given: SegmentVersion & Pick<IndexedSegment, "place" | "freshUntil" | "keptIn">,
   ): Promise<void> {
-    const { names, hasher, lasting } = this.#parts;
+    const { names, hasher } = this.#parts;
     const key = this.keyOf(segment);
     return this.#serially(async () => {
       const urlHash = await hashUrl(segment, hasher);
@@ -144,6 +151,7 @@ export class TitleIndex {
       const entry = updatedEntry(known, loaded);
       this.#put(entry);
       this.#confirmed.add(scopeOf(loaded, segment));
+      const lasting = this.#writable;
       if (!lasting || entry.keptIn !== "store") return;
       const noted = Number(lasting.storage.read("segments")) || 0;
       lasting.storage.write("segments", `${Math.max(entry.freshUntil, noted)}`);
@@ -158,6 +166,11 @@ export class TitleIndex {
   /** See `IndexedSegment.key`. */
   keyOf({ url, range }: SegmentAddress): string {
     return segmentUrl(this.#parts.names.canonical(url), range);
+  }
+
+  get #writable(): LastingIndex | undefined {
+    const { signal, lasting } = this.#parts;
+    return signal.aborted ? undefined : lasting;
   }
 
   #noteUse(): void {
@@ -179,19 +192,25 @@ export class TitleIndex {
     const { lasting } = this.#parts;
     this.#entries.delete(entry.key);
     dropOldest(this.#entries.set(entry.key, entry), lasting ? MAX_SEGMENTS : MAX_UNSTORED_SEGMENTS);
-    lasting?.index.put(entry).catch(() => undefined);
+    this.#writable?.index.put(entry).catch(() => undefined);
   }
 
   #delete(key: string): void {
     this.#entries.delete(key);
-    this.#parts.lasting?.index.delete(key).catch(() => undefined);
+    this.#writable?.index.delete(key).catch(() => undefined);
   }
 
   async #load(): Promise<IndexedSegment[]> {
     const { names, lasting } = this.#parts;
     const stored = (await lasting?.index.ofTitle(names.title)) ?? [];
     stored.sort((a, b) => a.loadedAt - b.loadedAt);
-    const entries = await Promise.all(stored.map((entry) => (entry.urlHash ? entry : this.#migrated(entry))));
+    let viewing = 0;
+    const entries = await Promise.all(
+      stored.map((entry, at) => {
+        if (entry.loadedAt - (stored[at - 1]?.loadedAt ?? 0) > MAX_PAUSE_MS) viewing = entry.loadedAt;
+        return entry.urlHash ? entry : this.#migrated({ ...entry, viewing });
+      }),
+    );
     const own = new Set(this.#entries.keys());
     for (const { key, urlHash } of stored) if (!urlHash && !own.has(key)) this.#delete(key);
     for (const [at, entry] of entries.entries()) {
@@ -202,7 +221,7 @@ export class TitleIndex {
     return entries.filter(({ isOutdated }) => !isOutdated);
   }
 
-  /** 0.4.0 wrote signed URLs: as the key, and as `cachedAs` for a segment that only the HTTP cache had. */
+  /** 0.4.0 wrote no viewings, and signed URLs: as the key, and as `cachedAs` for a segment that only the HTTP cache had. */
   async #migrated({ cachedAs, ...entry }: IndexedSegment & { cachedAs?: unknown }): Promise<IndexedSegment> {
     const segment = parseSegmentUrl(entry.key);
     const urlHash = await hashUrl(segment, this.#parts.hasher);

@@ -31,7 +31,13 @@ export class HeldSegments {
   readonly latest: HeldSegment[] = [];
   readonly #spilled: HeldSegment[] = [];
   readonly #tried = new WeakSet<HeldSegment>();
+  readonly #onLate: () => void;
   #spillingBytes = 0;
+
+  /** `onLate`: a segment has reached the disk after it had left memory, so an earlier `take` has missed it. */
+  constructor(onLate: () => void) {
+    this.#onLate = onLate;
+  }
 
   /** `spill`: for a page that seeds. Returns the bytes that left memory before anybody had counted them. */
   add(url: string, body: Uint8Array, details: KeptDetails, spill?: Spill): number {
@@ -60,6 +66,8 @@ export class HeldSegments {
     this.#spillingBytes += sizeBytes;
     const kept = await spill(segment, body as Uint8Array).catch(() => undefined);
     this.#spillingBytes -= sizeBytes;
-    if (kept && this.#spilled.push(Object.assign(segment, kept)) > MAX_SPILLED) this.#spilled.shift();
+    if (!kept) return;
+    if (this.#spilled.push(Object.assign(segment, kept)) > MAX_SPILLED) this.#spilled.shift();
+    if (!segment.body) this.#onLate();
   }
 }

@@ -6,7 +6,13 @@ import type { GivenOptions } from "../../client/options.ts";
 import { mayStore } from "../../client/policy/may-store.ts";
 import { rangeAt, segmentUrl } from "../../client/segments/byte-ranges.ts";
 import { fileOf, hashPieces } from "../../client/segments/file-hashes.ts";
-import { hashUrl, latestExpiry, storableHeaders, updatedEntry } from "../../client/segments/index-entry.ts";
+import {
+  hashUrl,
+  latestExpiry,
+  MAX_PAUSE_MS,
+  storableHeaders,
+  updatedEntry,
+} from "../../client/segments/index-entry.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
 import { MIN_PIECE_BYTES } from "../../content/limits.ts";
 import { placeOf } from "../../content/segment-query.ts";
@@ -39,7 +45,7 @@ export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms
   const { quotaBytes = DEFAULT_QUOTA_BYTES } = options;
   const writer = new RecordWriter(DATABASE, quotaBytes, page.signal);
   const index = openSegmentIndex();
-  const viewing = Math.random();
+  let last = { viewing: 0, loadedAt: Number.NEGATIVE_INFINITY };
   /** By title. */
   const storedBytes = new Map<string, number>();
 
@@ -55,7 +61,9 @@ export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms
     if (!page.signal.aborted) await index.put(updatedEntry(known, loaded));
   };
 
-  return async ({ url, sizeBytes, details }, body) => {
+  return async ({ url, sizeBytes, details, loadedAt }, body) => {
+    const viewing = loadedAt - last.loadedAt > MAX_PAUSE_MS ? Math.random() : last.viewing;
+    last = { viewing, loadedAt };
     const { playback, request, offset } = details;
     const { title, canonical, service, isExcluded } = swarms.listingOf(url, playback);
     const range = rangeAt(offset, sizeBytes);
@@ -80,7 +88,7 @@ export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms
         file,
         place: placeOf(canonical(url), offset),
         loadedAt: Date.now(),
-        freshUntil: latestExpiry(headers),
+        freshUntil: latestExpiry(headers) - (performance.now() - loadedAt),
         lastModified: headers.get("last-modified"),
         keptIn: isStored ? "both" : "http-cache",
       });

@@ -59,7 +59,12 @@ export async function seedHeld(
     const tab = await role.running();
     if (bytes) {
       titles?.add(url, playback);
-      await tab?.keep(url, bytes, { ...details, isCounted, hashed } as KeptDetails);
+      await tab?.keep(url, bytes, {
+        ...details,
+        isCounted,
+        hashed,
+        ageMs: performance.now() - loadedAt,
+      } as KeptDetails);
     } else if (!isCounted) tab?.bypassed(sizeBytes);
   }
 }

@@ -35,6 +35,7 @@ export class RecordWriter {
 
   async #write(key: string, bytes: Uint8Array): Promise<void> {
     const index = this.#index;
+    this.#signal.throwIfAborted();
     if (this.#writtenBytes > this.#quotaBytes * RECOUNT_SHARE) {
       index.refresh((await this.#database.store("readonly", readIndex)).entries);
       this.#writtenBytes = 0;

@@ -23,9 +23,12 @@ export class EarlierTracks<Segment extends { readonly key: string }> {
     }
   }
 
-  /** Removes and returns the segments of a canonical URL's track. */
-  take(url: string): Segment[] {
-    return namesOf(url).flatMap((name) => this.#tracks.get(name)?.splice(0) ?? []);
+  /** Removes and returns the segments of a canonical URL's track. `next`: the URL after it in its playlist, if known. */
+  take(url: string, next = url): Segment[] {
+    const ofBoth = new Set([url, ...namesOf(next)]);
+    return namesOf(url)
+      .filter((name) => ofBoth.has(name))
+      .flatMap((name) => this.#tracks.get(name)?.splice(0) ?? []);
   }
 }
 

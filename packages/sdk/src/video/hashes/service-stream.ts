@@ -140,7 +140,11 @@ export class ServiceStream implements StreamHashes {
     const { hasher } = this.#parts.sources;
     const hashes = () => (hashing ??= hashed ? fileOf(hashed, hasher) : hashFile(bytes, hasher));
     const lastModified = new Headers(headers).get("last-modified");
-    const isKnown = this.#stored.index.compare(segment, async () => ({ file: await hashes(), lastModified }));
+    const isKnown = this.#stored.index.compare(
+      segment,
+      async () => ({ file: await hashes(), lastModified }),
+      loaded.ageMs,
+    );
     const own = { segment, hashes, isKnown, headers: storableHeaders(url, loaded) };
     this.#own.add(own);
     // Nobody will want the old segments of a live stream. Counted ones are handed over because a peer has come.
@@ -151,6 +155,11 @@ export class ServiceStream implements StreamHashes {
   renew(): void {}
 
   close(): void {
+    this.#stored.close();
+    this.#stopSharing();
+  }
+
+  #stopSharing(): void {
     this.#hasLeft = true;
     clearTimeout(this.#batchTimer);
     this.#meeting.close();
@@ -236,7 +245,7 @@ export class ServiceStream implements StreamHashes {
     return this.#declined === keyOfSegment(segment) ? "not-on-peers" : "too-early";
   }
 
-  async #seed(own: OwnSegment, { url, bytes, isCounted, hashed }: LoadedSegment): Promise<void> {
+  async #seed(own: OwnSegment, { url, bytes, isCounted, hashed, ageMs }: LoadedSegment): Promise<void> {
     const { segment, headers } = own;
     await this.#compare();
     const seeds = maySeed(this.#parts);
@@ -250,6 +259,7 @@ export class ServiceStream implements StreamHashes {
       headers,
       lastModified: headers?.get("last-modified"),
       responseUrl: url,
+      ageMs,
       hasBytes: !hashed || hashed.isStored === true,
     });
     if (!seeds || (hashed && !isOnDisk)) return;
@@ -386,6 +396,6 @@ export class ServiceStream implements StreamHashes {
   #leave(url: string): void {
     if (!this.#hasLeft) this.#parts.problem(otherBytes(url));
     void this.#stored.index.discard();
-    this.close();
+    this.#stopSharing();
   }
 }

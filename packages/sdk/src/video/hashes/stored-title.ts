@@ -28,17 +28,20 @@ interface Received extends SegmentVersion {
   readonly responseUrl: string | undefined;
   /** The engine has its bytes, in memory or in the store. */
   readonly hasBytes: boolean;
+  /** See `KeptDetails`. */
+  readonly ageMs?: number | undefined;
 }
 
 /** Decides where the segments of one title are kept, and which of those on disk are offered to peers. */
 export class StoredTitle {
   readonly index: TitleIndex;
   readonly #parts: StoredTitleParts;
+  readonly #closed = new AbortController();
   readonly #earlier: Promise<EarlierTracks<IndexedSegment>>;
 
   constructor(parts: StoredTitleParts) {
     this.#parts = parts;
-    this.index = new TitleIndex({ ...parts, hasher: parts.sources.hasher });
+    this.index = new TitleIndex({ ...parts, hasher: parts.sources.hasher, signal: this.#closed.signal });
     this.#earlier = this.index.earlier.then((entries) => new EarlierTracks(entries));
   }
 
@@ -53,7 +56,7 @@ export class StoredTitle {
   /** Resolves with true if peers can get the segment from disk. */
   async keep(
     segment: PlayedSegment,
-    { headers, responseUrl, hasBytes, ...version }: Received,
+    { headers, responseUrl, hasBytes, ageMs = 0, ...version }: Received,
   ): Promise<boolean> {
     const { names, isLive } = this.#parts;
     // A live stream may use its names in turn, and peers need it only while it is in memory.
@@ -63,18 +66,23 @@ export class StoredTitle {
     const needsCopy = !isReadable && hasBytes && maySeed(this.#parts);
     const keptIn = !responseUrl ? "store" : needsCopy ? "both" : "http-cache";
     const place = names.placeOf(segment);
-    void this.index.add(segment, { ...version, place, keptIn, freshUntil: latestExpiry(headers) });
+    void this.index.add(segment, { ...version, place, keptIn, freshUntil: latestExpiry(headers) - ageMs });
     if (keptIn === "http-cache" && !isReadable) return false;
     await this.#offer([{ key, keptIn, file: version.file }], true);
     return true;
   }
 
   /** This page's user may play a segment. Offers what earlier pages have stored of its track, and resolves with that. */
-  async offerTrack({ url }: PlayedSegment): Promise<SegmentPlace[]> {
+  async offerTrack({ url, next }: PlayedSegment): Promise<SegmentPlace[]> {
     const earlier = await this.#earlier;
     if (!maySeed(this.#parts)) return [];
-    const track = earlier.take(this.#parts.names.canonical(url));
+    const { canonical } = this.#parts.names;
+    const track = earlier.take(canonical(url), next[0] && canonical(next[0].url));
     return (await this.#offer(track, false)).map(({ place }) => place);
+  }
+
+  close(): void {
+    this.#closed.abort();
   }
 
   /** Gives the engine those that it can read, and resolves with them. */
