@@ -32,7 +32,7 @@ test("the build writes at most 23 scripts", async () => {
 const BUDGETS = {
   engine: 167_000,
   sw: 19_500,
-  stored: 3_500,
+  stored: 6_400,
   videojs: 4_350,
   native: 6_200,
   chain: 7_850,

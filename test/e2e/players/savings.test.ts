@@ -128,7 +128,7 @@ fullTest("a lone viewer's segments are seeded with a published manifest too", as
   const segments = video(24);
   const stage = await openMappedStage(t, segments);
   const resources = await Promise.all(segments.map((bytes, number) => resourceOf(`${number}.ts`, bytes)));
-  stage.cdn.files.set("/video/rivulet.json", Buffer.from(formatManifest({ resources })));
+  stage.cdn.files.set("/video/rivulet.json", Buffer.from(formatManifest({ base: undefined, resources })));
   const manifest = `data-manifest="${stage.cdn.url}/video/rivulet.json" data-stream-discovery="false"`;
   const alice = await stage.visit(manifest);
   await watchAlone(stage, alice, 24, records);

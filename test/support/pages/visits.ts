@@ -3,6 +3,10 @@ const scripts = (...names: string[]) => ["rivulet.js", ...names.map((name) => `r
 /** The scripts that each kind of visit downloads, and their budget in gzipped bytes. */
 export const VISITS = {
   "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 27_000 },
+  "a viewer who is alone for a long video": {
+    scripts: scripts("hls", "waiting-reports", "spill"),
+    budget: 31_500,
+  },
   "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 33_000 },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),

@@ -38,9 +38,11 @@ function explained<Module>(name: string, loading: Promise<Module>): Promise<Modu
   });
 }
 
+const loadApp = () => explained("app", import("./app-script.ts"));
+
 const loader: AppLoader = {
   load: (name) => explained(name, IMPORTS[name]()),
-  loadApp: () => explained("app", import("../page/own-engine.ts")),
+  loadApp,
   preload: (name) => void IMPORTS[name]().catch(() => undefined),
   get workerUrl() {
     // Bundlers copy the file for exactly this expression. Next.js makes it a relative URL.
@@ -80,7 +82,7 @@ export const Rivulet = LazyRivulet as unknown as typeof WholeRivulet;
  */
 export async function forget(): Promise<void> {
   await Promise.all([...instances].map((rivulet) => rivulet.destroy()));
-  await (await explained("forget", import("../site/forget.ts"))).forget();
+  await (await loadApp()).forget();
 }
 
 /** Shows or hides the debug panel of the newest instance, as Alt+Shift+R does. Only in `@rivulet/sdk/lazy`. */

@@ -1,4 +1,4 @@
-// `rivulet-app.js`: the engine of a module's instance, which shares it with no other tab.
+// The engine of a module's instance, which shares it with no other tab.
 
 import type { Environment } from "../client/environment.ts";
 import type { RivuletEvents } from "../client/events.ts";
@@ -8,8 +8,6 @@ import { EngineStarter } from "./engine-loader.ts";
 import type { EngineLoader, QualityScript } from "./loader.ts";
 import { seedHeld } from "./presence/takeover.ts";
 import type { VisitState } from "./visit-state.ts";
-
-export { VERSION as version } from "../base/version.ts";
 
 /** See `AppVisit`. */
 interface OwnVisit extends VisitState {

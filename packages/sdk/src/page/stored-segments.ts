@@ -1,4 +1,4 @@
-// For a returning viewer. What peers have sent is not in the HTTP cache, and a lone page has no engine.
+// `rivulet-stored.js`, for a returning viewer. What peers have sent is not in the HTTP cache, and a lone page has no engine.
 
 import { equalBytes, toHex } from "../base/bytes.ts";
 import { dropOldest } from "../base/drop-oldest.ts";

@@ -13,6 +13,7 @@ export const SITE_SCRIPT: RegExp = /^rivulet(?!-(room|call|share-worker)\.js)(-[
 export const FORMER_SCRIPTS: readonly string[] = [
   "checks",
   "core-video",
+  "forget",
   "quality",
   ...["always", "auth", "debug", "live", "manifest", "overlay", "player", "unreachable"].map(
     (name) => `plugins-${name}`,
