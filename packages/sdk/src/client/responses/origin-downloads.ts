@@ -1,6 +1,7 @@
 import { KIB } from "../../base/bytes.ts";
 import { RivuletError, staleManifest } from "../../base/errors.ts";
 import { isPrecompressed, isTransientStatus } from "../../base/http.ts";
+import { second } from "../../base/time.ts";
 import type { Resource } from "../../content/manifest.ts";
 import type { Effect, Input, OriginFailure, OriginFetchId } from "../../engine/io.ts";
 import type { OriginRequest } from "../../platform/origin/port.ts";
@@ -18,6 +19,8 @@ type Target = Pick<OriginRequest, "url" | "sizeBytes" | "init" | "signal">;
 
 /** Peers deliver a smaller file before the probe's result could change their order. */
 const MIN_EARLY_PROBE_BYTES = 512 * KIB;
+/** About what nginx logs for a response that is cancelled within its first round trips. */
+const MIN_IN_FLIGHT_BYTES = 128 * KIB;
 
 interface OriginDownloadsParts extends OriginCompressionParts {
   readonly bandwidth: BandwidthEstimator;
@@ -38,6 +41,9 @@ interface Download {
   readonly isOwn: boolean;
   isWhole: boolean;
   hasResponded: boolean;
+  receivedBytes: number;
+  /** See `ManifestStatistics.racesPeers`. */
+  endRace?: (sentBytes: number) => void;
   /** Set if the response is compressed. */
   compressed?: CompressedTransfer;
 }
@@ -75,7 +81,17 @@ export class OriginDownloads {
       return queueMicrotask(() => this.#parts.input({ type: "origin-done", fetch: effect.fetch }));
     const isOwn = request !== undefined && this.#isOwn(effect, request);
     const response = request?.needsOrigin ? request.attachOrigin(abort, isOwn) : undefined;
-    const download = { effect, abort, request, response, isOwn, isWhole: effect.whole, hasResponded: false };
+    const download: Download = {
+      effect,
+      abort,
+      request,
+      response,
+      isOwn,
+      isWhole: effect.whole,
+      hasResponded: false,
+      receivedBytes: 0,
+    };
+    abort.signal.addEventListener("abort", () => download.endRace?.(this.#sentWhenCancelled(download)));
     this.#running.set(effect.fetch, download);
     // A page aborts a stalled request. Its retry must not wait for the same connection.
     const onAbort = () => {
@@ -123,6 +139,17 @@ export class OriginDownloads {
     return [...this.#running.values()].filter(({ effect }) => effect.resource === resource);
   }
 
+  /**
+   * Only the origin knows what was in flight, so this errs on the high side: the bandwidth-delay product, or all that has
+   * arrived, by which slow start has grown the window.
+   */
+  #sentWhenCancelled({ receivedBytes }: Download): number {
+    const { bytesPerSecond = 0, firstByteMs = 0 } = this.#parts.bandwidth.origin ?? {};
+    return (
+      receivedBytes + Math.max(MIN_IN_FLIGHT_BYTES, receivedBytes, (bytesPerSecond * firstByteMs) / second)
+    );
+  }
+
   /** Bytes [start, end) of the resource. */
   #rangeOf({ first, count }: FetchEffect): [number, number] {
     const { geometry } = this.#parts.manifest;
@@ -149,7 +176,6 @@ export class OriginDownloads {
     const { cache = "default", ...settings } = request?.request.init ?? {};
     const target = { url, sizeBytes, signal: abort.signal, init: isOwn ? { ...settings, cache } : settings };
     let isComplete = false;
-    let endRace: (() => void) | undefined;
     try {
       const probing = effect.whole ? undefined : this.#compression.probe(resource);
       if (probing) await probing;
@@ -164,13 +190,13 @@ export class OriginDownloads {
         effect.reason,
         download.isWhole ? undefined : { start, end },
       );
-      if (request?.isSegment) endRace = this.#parts.statistics.racesPeers(resource, effect);
+      if (request?.isSegment) download.endRace = this.#parts.statistics.racesPeers(resource, effect);
       await this.#stream(download, target);
       isComplete = true;
       this.#input(download, { type: "origin-done", fetch });
     } catch (error) {
       if (abort.signal.aborted) return;
-      endRace?.();
+      download.endRace?.(download.receivedBytes);
       response?.end({ error });
       if (isUnreadable(error)) manifest.unreadableOrigins.add(new URL(url).origin);
       this.#input(download, { type: "origin-failed", fetch, failure: failureOf(error) });
@@ -231,6 +257,7 @@ export class OriginDownloads {
       },
       onBytes: async (bytes) => {
         bandwidth.originSent(download.compressed?.add(bytes) ?? bytes.byteLength);
+        download.receivedBytes += bytes.byteLength;
         response?.push(bytes);
         cutter.push(bytes);
         position += bytes.byteLength;

@@ -83,14 +83,16 @@ export class ManifestStatistics {
   }
 
   /**
-   * These pieces of a segment are requested from the origin. A CDN has sent so short a response before it sees a cancellation,
-   * so a peer that delivers one sooner saves nothing. Call the result if the request fails.
+   * These pieces of a segment are requested from the origin. A peer that delivers one sooner saves nothing, because the
+   * origin sends it too. If the response ends early, call the result with how many of its bytes the origin has sent.
    */
-  racesPeers(resource: number, { first, count }: PieceRun): () => void {
+  racesPeers(resource: number, { first, count }: PieceRun): (sentBytes: number) => void {
+    const { pieceBytes } = this.#manifest.resource(resource);
     const { raced } = this.#stateOf(resource);
     for (let piece = first; piece < first + count; piece++) raced.add(piece);
-    return () => {
-      for (let piece = first; piece < first + count; piece++) raced.delete(piece);
+    return (sentBytes) => {
+      for (let piece = first + Math.ceil(sentBytes / pieceBytes); piece < first + count; piece++)
+        raced.delete(piece);
     };
   }
 

@@ -11,7 +11,7 @@ import type { Counts } from "./account.ts";
 export interface BytesBySource {
   /** From the origin, as on the wire, without headers. */
   readonly originBytes: number;
-  /** From peers, after decompression. A part of a segment that was also requested from the origin counts as `originBytes`. */
+  /** From peers, after decompression. A part of a segment that the origin was sending too counts as `originBytes`. */
   readonly peerBytes: number;
   /** From this browser: stored by an earlier visit, given to `adopt`, or delivered before. */
   readonly storeBytes: number;
