@@ -217,6 +217,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "relays-first": ["handlers/segments.ts", "1 + «copies» / 2", "0", "low-latency"],
     "turns-by-uplink": ["handlers/segments.ts", "number) + «uploadMs»", "0", "evening", "hd-mixed"],
+    "collision-backoff": ["handlers/segments.ts", "next() * «MAX_BACKOFF_MS»", "0", "evening"],
     "full-live-buffer": ["../client/deadlines.ts", "&& «!isAtTarget»", "true", "short-evening"],
     "finish-before-abandon": [
       "../client/deadlines.ts",

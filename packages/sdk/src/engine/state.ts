@@ -165,6 +165,8 @@ export interface OpenContent {
   viewing: Viewing | undefined;
   /** When the segment that the player waits for has used up its budget. Set before its track is known. */
   lateAt?: number;
+  /** See `onOriginCancelled`. */
+  turnBackoffMs?: number;
   /** When the player requested its first segment. */
   firstSegmentAt?: number;
   /** The size of its main swarm, if the tracker has said it. */

@@ -101,7 +101,9 @@ function drawTurns(
   const { firstByteMs, peersFirstMs = firstByteMs, crowdMs = peersFirstMs } = want.deadline;
   const maxWaitMs = Math.min(MAX_WORD_WAIT_MS, Math.max(0, crowdMs) / 2);
   const drawWaitMs = () =>
-    isCrowd ? maxWaitMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER)) : 0;
+    isCrowd
+      ? maxWaitMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
+      : Math.min(maxWaitMs, open.turnBackoffMs ?? 0);
   const waitsMs = blocks.map(drawWaitMs).sort((a, b) => a - b);
   const bytesPerSecond = uploadAllowed ? Math.min(uplink.bytesPerSecond, options.uploadBytesPerSecond) : 0;
   const blockMs = isSplit ? ((want.end - want.start) * second) / blocks.length / bytesPerSecond : 0;
@@ -112,6 +114,18 @@ function drawTurns(
     const uploadMs = Math.max(0, (at + 1) * blockMs - HEAD_START_SHARE * Math.max(0, firstByteMs));
     expected.setTurn(block, now + (waitsMs[at] as number) + uploadMs);
   }
+}
+
+/** Several times what a `fetching` frame takes to reach a peer. */
+const MAX_BACKOFF_MS = second / 4;
+
+/**
+ * Two live viewers who request a segment at the same moment both start its download, and one cancels. Their players reload the
+ * playlist at the same interval, so that would repeat for each segment. The one who cancels therefore delays its turns at random.
+ */
+export function onOriginCancelled(state: EngineState, open: OpenContent): void {
+  if (open.transfer.geometry.isBroadcast && !isLiveCrowd(state, open))
+    open.turnBackoffMs = state.random.next() * MAX_BACKOFF_MS;
 }
 
 /** True for a peer that uploads, and has lately played what we play. */
