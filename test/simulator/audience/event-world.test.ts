@@ -6,8 +6,8 @@ import { type EventSettings, eventWorld, FULL_ORIGIN_KBIT } from "./event-world.
 import { measure } from "./measure.ts";
 import { Show } from "./show.ts";
 
-function run(viewers: number, settings: EventSettings, hasPeers = true) {
-  const world = eventWorld({ seed: 1, viewers, hasPeers }, { kbit: FULL_ORIGIN_KBIT, ...settings });
+function run(viewers: number, settings: EventSettings, hasPeers = true, seed = 1) {
+  const world = eventWorld({ seed, viewers, hasPeers }, { kbit: FULL_ORIGIN_KBIT, ...settings });
   const show = new Show(world);
   return { ...measure(show, world.span), players: show.players.map(({ player }) => player) };
 }
@@ -30,7 +30,9 @@ test("without Rivulet it does not", () => {
 test("where the origin cannot send one copy of the best rendition, viewers still gain, and do not flap", () => {
   const settings = { originMbit: 1.2, seconds: 240 };
   const { players, offload, meanMbit } = run(3, settings);
-  assert.ok(offload > 0.25, `${offload}`);
+  // With three viewers, single seeds range from 0.23 to 0.46.
+  const offloads = [offload, ...[2, 3, 4, 5].map((seed) => run(3, settings, true, seed).offload)];
+  assert.ok(offloads.reduce((sum, one) => sum + one) / offloads.length > 0.25, `${offloads}`);
   assert.ok(meanMbit > 1.25 * run(3, settings, false).meanMbit, `${meanMbit}`);
   for (const { renditions, downSwitches } of players) assert.ok(downSwitches <= 4, renditions.join(""));
 });
