@@ -84,7 +84,7 @@ async function assertSaved(...visit: Parameters<typeof newcomer>): Promise<void>
   assert.ok(share >= 0.8, `the CDN saved ${share} of the beginning`);
 }
 
-for (const [name, launch] of casesOf(WINDOWS, 2))
+for (const [name, launch] of casesOf(WINDOWS))
   for (const reloads of casesOf([true, false]))
     test(`in ${name}, a viewer who was alone for 100 MB serves the beginning without an HTTP cache${reloads ? ", after a reload" : ""}`, async (t) => {
       const stage = await openMappedStage(t, video(49));
