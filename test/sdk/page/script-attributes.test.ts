@@ -190,3 +190,9 @@ test("another script's attribute that resembles one added since 0.1.0 causes a w
     assert.deepEqual([options, warnings], [{ signal: "wss://a.example" }, ["bad-option"]], name);
   }
 });
+
+test("data-stream-id is a name, in which {path} stands for the playlist's path", () => {
+  const nameOf = (streamId: string) =>
+    readScriptTag({ streamId }).streamId?.("https://a.example/42/$&.m3u8?token=1");
+  assert.deepEqual(["film-42", "tv{path}", ""].map(nameOf), ["film-42", "tv/42/$&.m3u8", undefined]);
+});

@@ -24,6 +24,8 @@ export interface TestSegment {
   readonly live?: boolean;
   readonly windowMs?: number;
   readonly group?: string;
+  /** See `Playback.segments`. */
+  readonly segments?: readonly { readonly url: string }[];
 }
 
 export const tracker: Environment["tracker"] = (options) =>

@@ -13,7 +13,8 @@ export interface RivuletOptions {
   readonly streamDiscovery?: boolean;
   /**
    * The name under which viewers of a playlist meet; by default its canonical URL. It does not affect verification. With
-   * `authHeaders` it must be a URL that the token allows.
+   * `authHeaders` it must be a URL that the token allows. In a script tag it is the name itself, in which `{path}` stands for the
+   * playlist's path.
    */
   readonly streamId?: ((playlistUrl: string) => string | undefined) | undefined;
   /** The IPFS gateways, tried in order. They need not be trusted. */

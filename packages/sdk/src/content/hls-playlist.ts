@@ -53,12 +53,17 @@ export interface HlsSegment extends HlsSection {
   readonly isDiscontinuity: boolean;
 }
 
+/** An LL-HLS part. `sequence` is that of its segment. */
+export type HlsPart = Pick<HlsSegment, "uri" | "range" | "sequence" | "durationMs">;
+
 /** Gets the details of a playlist, in its order. */
 export interface HlsVisitor {
   /** EXT-X-MAP: it applies to the segments that follow. */
   init(section: HlsSection): void;
   /** Not called for gaps. */
   segment(segment: HlsSegment): void;
+  /** Likewise. */
+  part?(part: HlsPart): void;
   /** A media playlist, with the attributes of its EXT-X-STREAM-INF or EXT-X-MEDIA. */
   playlist(uri: string, attributes: Readonly<Record<string, string>>): void;
 }
@@ -113,6 +118,7 @@ export function readHlsPlaylist(
   /** The tags that apply to the next URI line. */
   let tags: { duration?: string; range?: string; streamInf?: string; isDiscontinuity?: true } = {};
   let previous: HlsSection | undefined;
+  let previousPart: HlsSection | undefined;
   let startMs = 0;
   const visit = (uri: string): void => {
     if (tags.streamInf !== undefined) visitor?.playlist(uri, attributesOf(tags.streamInf));
@@ -186,10 +192,13 @@ export function readHlsPlaylist(
         keys.push(...uriOf(value));
         break;
       case "#EXT-X-PART": {
-        const { URI, BYTERANGE, GAP } = attributesOf(value);
+        const { URI, BYTERANGE, GAP, DURATION = "" } = attributesOf(value);
         // A line that is still being written may lack its BYTERANGE.
         const isFile = BYTERANGE === undefined && at < lines.length - 1;
         if (URI) (GAP === "YES" ? gaps : isFile ? parts : unfinished).push(URI);
+        previousPart = URI && at < lines.length - 1 ? sectionOf(URI, BYTERANGE, previousPart) : undefined;
+        if (previousPart && GAP !== "YES")
+          visitor?.part?.({ ...previousPart, sequence: nextSequence, durationMs: durationOf(DURATION) ?? 0 });
         break;
       }
       case "#EXT-X-PRELOAD-HINT":

@@ -4,6 +4,7 @@ export { globMatcher } from "../base/glob.ts";
 export { LINKS_TYPE } from "./chain-entry.ts";
 export { ChainWriter } from "./chain-writer.ts";
 export {
+  type HlsPart,
   type HlsPlaylist,
   type HlsSection,
   type HlsSegment,
@@ -21,6 +22,7 @@ export {
 export { LiveListing } from "./live-listing.ts";
 export { formatManifest, isBelowBase, pieceBytesFor, type Resource } from "./manifest.ts";
 export { merkleRoot } from "./merkle.ts";
+export { findOrigin } from "./origin-patterns.ts";
 export {
   formatSegmentList,
   type ListedSegment,

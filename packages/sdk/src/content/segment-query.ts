@@ -29,7 +29,7 @@ export interface SegmentQuery {
 
 /** A live track whose next hashes the page wants by its WebSocket. */
 export interface FollowedTrack {
-  /** The canonical URL of its segments, with `*` for the number that advances. */
+  /** The canonical URL of its segments, with `*` for each number that advances. Byte ranges add `#*`. */
   readonly track: string;
   /** See `Playback.group`. The track replaces the playlist's earlier one whose group has the same first word. */
   readonly group: string;

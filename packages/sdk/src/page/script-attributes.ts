@@ -53,6 +53,7 @@ const OPTION_READERS: Readonly<Record<string, Reader>> = {
   searchable: flag,
   fileSwarms: permission,
   streamDiscovery: flag,
+  streamId: optional((text) => (url: string) => text.split("{path}").join(new URL(url).pathname)),
   debug: (text) => (ON.test(text) ? "*" : flag(text) || undefined),
   engineWorker: (text) => (ON.test(text) ? undefined : flag(text)),
 };

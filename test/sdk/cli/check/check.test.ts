@@ -152,6 +152,12 @@ fullTest("a playlist is followed to a segment, its CORS and its hashes", async (
   assert.deepEqual((await play()).problems, ["failed segment-hashes"]);
   cdn.files.clear();
 
+  const chunked = STREAM["dash.mpd"]
+    .replace("static", "dynamic")
+    .replace("media=", 'availabilityTimeComplete="false" $&');
+  cdn.files.set("/chunked.mpd", Buffer.from(chunked));
+  assert.ok((await play("chunked.mpd")).problems.includes("warning playlist"));
+
   cdn.faults.set("/rivulet.json", { status: 404 });
   await site.startServer({ origins: [cdn.url], manifestAllowPrivate: true });
   for (const name of ["master.m3u8", "ranges.m3u8", "dash.mpd"])

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Tracks } from "#sdk/client/segments/tracks.ts";
+import { partsTrack, TrackNames } from "#sdk/client/segments/tracks.ts";
 
 const CDN = "https://cdn1.example:8443";
 
 /** The names of the last segments, after three of each track were played in turn. */
 function namesOf(...patterns: string[]): (string | undefined)[] {
-  const tracks = new Tracks();
+  const tracks = new TrackNames();
   const urls = (number: string) => patterns.map((pattern) => CDN + pattern.replace("*", number));
   for (const url of ["1", "2", "3"].flatMap(urls)) tracks.played(url);
   return urls("3").map((url) => tracks.nameOf(url)?.slice(CDN.length));
@@ -26,11 +26,19 @@ test("a track is named by the number that advances, wherever that is", () => {
 });
 
 test("a repeated URL, and names without an order, are no track", () => {
-  const tracks = new Tracks();
+  const tracks = new TrackNames();
   const urls = ["/12/init.mp4", "/12/init.mp4", "/12/a3f9.ts", "/12/77c0.ts"].map((path) => CDN + path);
   for (const url of urls) tracks.played(url);
   assert.deepEqual(
     urls.flatMap((url) => tracks.nameOf(url) ?? []),
     [],
+  );
+});
+
+test("LL-HLS parts that are numbered within each segment have one track, with both numbers left out", () => {
+  const names = ["seg12.3.m4s", "v1_seg12_part10.mp4?v=2", "video1_part123.mp4", "part7.m4s", "12/3.m4s"];
+  assert.deepEqual(
+    names.map((name) => partsTrack(`${CDN}/live/${name}`)?.replace(`${CDN}/live/`, "")),
+    ["seg*.*.m4s", "v1_seg*_part*.mp4?v=2", undefined, undefined, undefined],
   );
 });

@@ -1,8 +1,17 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { RivuletOptions } from "#sdk/client/options.ts";
+import { formatSegmentList, parseSegmentList } from "#sdk/content/segment-list.ts";
 import type { SegmentsMessage } from "#sdk/protocol/signaling/index.ts";
-import { openStreamSite, SEGMENT_BYTES, tracker } from "#test/support/client/stream-site.ts";
+import { bytesOf, resourceOf } from "#test/support/client/sample.ts";
+import { bytesIn } from "#test/support/client/site.ts";
+import {
+  openStreamSite,
+  SEGMENT_BYTES,
+  type TestSegment,
+  tracker,
+} from "#test/support/client/stream-site.ts";
+import { mediaPlaylist } from "#test/support/signaling/manifest-stage.ts";
 import { httpUrl } from "#test/support/signaling/running-server.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
@@ -10,13 +19,35 @@ const EVENT = "/event/index.m3u8";
 /** As in an audience of millions: this page is never the one to request a segment. */
 const IN_A_CROWD = { oneIn: 0xffff };
 
+type Site = Awaited<ReturnType<typeof openStreamSite>>;
+type Kind = "segments" | "LL-HLS parts" | "byte ranges";
+const KINDS: Record<Kind, (site: Site) => TestSegment[]> = {
+  segments: ({ film }) => film("/event", 12),
+  "LL-HLS parts": ({ film }) =>
+    film("/event", 12, (n) => `seg${9 + Math.floor(n / 5)}.${(n % 5) + 7}.m4s`).map((one) => ({
+      ...one,
+      partMs: 500,
+    })),
+  "byte ranges": ({ film, origin }) => {
+    const all = film("/event", 12);
+    origin.files.set("/event/all.ts", Buffer.concat(all.map(({ bytes }) => bytes)));
+    return all.map(({ bytes }, n) => ({ path: "/event/all.ts", bytes, offset: n * SEGMENT_BYTES }));
+  },
+};
+
 /** Ann and Bob have played four segments of a live stream, and Bob has been pushed the fifth. */
-async function event(t: TestContext, { isPinned = false } = {}) {
+async function event(t: TestContext, { isPinned = false, kind = "segments" as Kind } = {}) {
   const site = await openStreamSite(t, (url) => ({
     origins: [],
     originMap: [`${url}/event/=${url}/event/`],
   }));
-  const segments = site.film("/event", 12).map((segment) => ({ ...segment, live: true }));
+  const segments = KINDS[kind](site).map((segment) => ({ ...segment, live: true }));
+  const lines = segments.map(({ path, offset, partMs }) =>
+    partMs
+      ? `#EXT-X-PART:DURATION=0.5,URI="${path}"\n`
+      : `#EXTINF:2,\n${offset === undefined ? "" : `#EXT-X-BYTERANGE:${SEGMENT_BYTES}@${offset}\n`}${path}\n`,
+  );
+  site.origin.files.set(EVENT, Buffer.from(mediaPlaylist(["/event/before.ts"]) + lines.join("")));
   const { x } = await (await fetch(httpUrl(site.server, "/manifest-key"))).json();
   const options: Partial<RivuletOptions> = isPinned ? { manifestKey: x } : {};
   const socket = {
@@ -51,7 +82,9 @@ async function event(t: TestContext, { isPinned = false } = {}) {
   /** Ann's player is the first to need it, and has little time. */
   const lead = async (n: number) => {
     await ann.play(EVENT, one(n), 1500);
-    await waitFor(() => socket.pushed.some((list) => list.includes(`seg-${n}.ts`)));
+    const { path = "", offset } = segments[n] ?? {};
+    const entry = `${path}",${offset === undefined ? "" : `"offset":${offset},`}`;
+    await waitFor(() => socket.pushed.some((list) => list.includes(entry)));
   };
   for (const n of [1, 2, 3]) {
     await ann.load(EVENT, one(n));
@@ -66,7 +99,7 @@ async function event(t: TestContext, { isPinned = false } = {}) {
       isShared: bob.rivulet.stats.peerBytes - before[1] >= SEGMENT_BYTES,
     };
   };
-  return { ann, bob, one, lead, cost, socket, segments };
+  return { ann, bob, one, lead, cost, socket, segments, playlistUrl: site.origin.url + EVENT };
 }
 
 for (const isPinned of [false, true])
@@ -80,6 +113,39 @@ for (const isPinned of [false, true])
       });
     assert.deepEqual(bob.of("problem"), []);
   });
+
+for (const kind of ["LL-HLS parts", "byte ranges"] as const)
+  test(`${kind} are shared by pushed lists too, which a viewer in a crowd waits for`, async (t) => {
+    const { bob, one, lead, cost, socket } = await event(t, { kind });
+    socket.edit = (message) => ({ ...message, ...IN_A_CROWD });
+    assert.deepEqual(await cost(() => lead(4).then(() => bob.play(EVENT, one(4)))), {
+      requests: 0,
+      isShared: true,
+    });
+    for (const n of [5, 6, 7, 8])
+      assert.equal((await cost(() => Promise.all([bob.play(EVENT, one(n)), lead(n)]))).requests, 0);
+  });
+
+test("after a wrong list, a viewer shares again once a later segment matches", async (t) => {
+  const { bob, one, lead, cost, socket, playlistUrl } = await event(t);
+  const wrong = await resourceOf("", bytesOf(SEGMENT_BYTES, 1));
+  socket.edit = (message) => {
+    const segments = parseSegmentList(message.list).segments.map(({ url }) => ({ ...wrong, url }));
+    return { ...message, list: formatSegmentList({ isLive: true, segments }) };
+  };
+  await lead(4);
+  socket.edit = (message) => message;
+  const [{ path, bytes } = assert.fail()] = one(4);
+  const playback = { dueInMs: 1500, live: true, playlist: playlistUrl };
+  assert.deepEqual(await bytesIn(await bob.rivulet.fetch(path, { playback })), bytes);
+  const shared = [];
+  for (const n of [5, 6, 7])
+    shared.push((await cost(() => lead(n).then(() => bob.play(EVENT, one(n))))).isShared);
+  assert.deepEqual(
+    [shared, bob.of("problem").map(({ code }) => code)],
+    [[false, true, true], ["segments-differ"]],
+  );
+});
 
 test("a pushed list that is not signed with manifestKey is not used", async (t) => {
   const { bob, one, lead, cost, socket } = await event(t, { isPinned: true });

@@ -181,7 +181,10 @@ test("hashing pauses between viewers who exchange nothing, until another one arr
 
 test("a rewind does not cost a segment list for each segment", async (t) => {
   const { film, viewer } = await openStreamSite(t, {});
-  const segments = film("/film");
+  const segments = film("/film").map((one, at, all) => ({
+    ...one,
+    segments: all.slice(at, at + 6).map(({ path }) => ({ url: path })),
+  }));
   await viewer().load(FILM, segments);
   const bob = viewer();
   await bob.follow(FILM, segments);

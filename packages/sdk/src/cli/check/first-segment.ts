@@ -12,7 +12,13 @@ export interface Segment {
 /** Where a player goes from a playlist. */
 export type Next =
   | { readonly kind: "playlist"; readonly url: URL; readonly variables: Variables }
-  | { readonly kind: "segment"; readonly format: "HLS" | "DASH"; readonly segment: Segment };
+  | {
+      readonly kind: "segment";
+      readonly format: "HLS" | "DASH";
+      readonly segment: Segment;
+      /** Low-latency DASH: players load a live segment while it is being written. */
+      readonly isChunked?: true;
+    };
 
 /** Players start this many segments before the live edge (RFC 8216, 6.3.3). */
 const LIVE_SEGMENTS = 3;
@@ -79,7 +85,14 @@ function readMpd(text: string, url: URL): Next | undefined {
   const range = first ? { offset: Number(first), sizeBytes: Number(last) - Number(first) + 1 } : undefined;
   const segment = parseUrl(path ?? source ?? "", base.href);
   if (!segment || segment.href === url.href) return undefined;
-  return { kind: "segment", format: "DASH", segment: { url: segment, range } };
+  const isLive = attributeOf(levels.at(-1) as Element, "type") === "dynamic";
+  const isChunked = isLive && template("availabilitytimecomplete") === "false";
+  return {
+    kind: "segment",
+    format: "DASH",
+    segment: { url: segment, range },
+    ...(isChunked && { isChunked }),
+  };
 }
 
 function childOf(parent: DefaultTreeAdapterMap["node"] | undefined, name: string): Element | undefined {

@@ -3,6 +3,7 @@ import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import { serviceUrl } from "../../client/segments/service-offer.ts";
 import type { Variables } from "../../content/hls-playlist.ts";
+import { findOrigin } from "../../content/origin-patterns.ts";
 import { parseSegmentList } from "../../content/segment-list.ts";
 import { canonicalUrl } from "../../content/stream-urls.ts";
 import { parseUrl } from "../../platform/urls.ts";
@@ -62,7 +63,13 @@ export async function checkPlaylist(setup: Setup, given: string): Promise<Found<
   if (isHtml(response)) fail(`The segment ${url} is an HTML page.`, "Deploy the segments.");
   if (range && response.status !== 206)
     fail(`The playlist has byte ranges, but ${url} ignores Range.`, "Enable byte ranges on that server.");
-  return { ...ok(`${format}; loaded the segment ${url}`), value: { playlist, segment, response } };
+  const finding = next.isChunked
+    ? warning(
+        "This is low-latency DASH. Players load its segments while they are written, so those come from the origin.",
+        "To share them, package it without availabilityTimeOffset, or use LL-HLS.",
+      )
+    : ok(`${format}; loaded the segment ${url}`);
+  return { ...finding, value: { playlist, segment, response } };
 }
 
 function rangeText({ offset, sizeBytes }: NonNullable<Segment["range"]>): string {
@@ -82,7 +89,7 @@ export async function checkSegmentHashes(
   if (own && (await readManifest(setup, own.response, urls)).find(urls)[0])
     return ok("The page's manifest lists the segment.");
   const service = setup.options.signal ? (await sources.welcome).manifests : undefined;
-  if (service?.origins.includes(playlist.origin)) return fromService(setup, stream, service);
+  if (service && findOrigin(service.origins, playlist.origin)) return fromService(setup, stream, service);
 
   const beside = new URL(`rivulet.json${playlist.search}`, playlist);
   const response = await fetchHashes(setup, beside, "the manifest");

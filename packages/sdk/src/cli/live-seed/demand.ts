@@ -1,5 +1,5 @@
 import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
-import { Tracks } from "../../client/segments/tracks.ts";
+import { TrackNames } from "../../client/segments/tracks.ts";
 import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 
 /** Of each track, only this many segments at the live edge are seeded. */
@@ -12,7 +12,7 @@ const AHEAD_SEGMENTS = 3;
 /** Chooses the segments that are worth a copy over the site's link: those of the renditions that viewers play. */
 export class Demand {
   readonly #manifest: ManifestIndex;
-  readonly #names = new Tracks();
+  readonly #names = new TrackNames();
   /** Each track's segments at the live edge, the oldest first. */
   #tracks = new Map<string, number[]>();
   #used = new Set<number>();

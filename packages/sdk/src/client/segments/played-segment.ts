@@ -12,6 +12,8 @@ export interface PlayedSegment {
   readonly range: ByteRange | undefined;
   /** The same for the segments of one rendition, as far as their URLs show. */
   readonly track: string;
+  /** See `FollowedTrack.track`. Segment lists are requested and pushed by it. */
+  readonly pattern: string;
   /** False where `track` is only the folder, which other titles may have too. */
   readonly isNamed: boolean;
   /** See `Playback.group`. */

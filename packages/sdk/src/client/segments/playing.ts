@@ -3,7 +3,7 @@ import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import type { Playing } from "../../protocol/signaling/announce.ts";
 import type { Segment } from "./segment-predictor.ts";
-import { Tracks } from "./tracks.ts";
+import { TrackNames } from "./tracks.ts";
 
 /**
  * The main track gives way to a smaller one, as after an ABR downswitch, once it was absent for this many requests and
@@ -20,7 +20,7 @@ const PART_NUMBERS = /(\d+)\.(?:part)?(\d+)(?=\.\w+$)/;
  */
 export class PlayedTrack {
   readonly #geometry: Geometry;
-  readonly #tracks = new Tracks();
+  readonly #tracks = new TrackNames();
   #main:
     | { readonly name: string; readonly bytes: number; readonly request: number; readonly at: number }
     | undefined;

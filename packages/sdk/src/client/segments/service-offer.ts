@@ -1,3 +1,4 @@
+import { findOrigin } from "../../content/origin-patterns.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { ManifestServiceInfo, SegmentsMessage } from "../../protocol/signaling/index.ts";
 
@@ -25,7 +26,7 @@ export class ServiceOffer {
 
   /** Undefined unless the service reads from the origin of this playlist or segment. */
   for(url: string): ManifestServiceInfo | undefined {
-    return this.#info?.origins.includes(new URL(url).origin) ? this.#info : undefined;
+    return this.#info && findOrigin(this.#info.origins, new URL(url).origin) ? this.#info : undefined;
   }
 
   /** Undefined for a server without one. */

@@ -1,10 +1,7 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
-import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
 
 /** Of a URL's numbers, those nearest to its end are tried. */
 const MAX_NUMBERS = 8;
-/** Larger numbers are not exact. */
-const MAX_DIGITS = 15;
 const MAX_PATTERNS = 128;
 
 /**
@@ -12,38 +9,35 @@ const MAX_PATTERNS = 128;
  * Packagers put that number anywhere: `seg-4-v1-a1.ts`, `4/720p.m4s`, `segment.php?n=4`.
  */
 export class TrackNames {
-  /** How many different numbers each pattern has had in a row, and the last two of them. */
-  protected readonly patterns = new Map<string, readonly [count: number, digits: string, before?: string]>();
+  /** How many different numbers each pattern has had in a row, and the last of them. */
+  readonly #patterns = new Map<string, readonly [count: number, digits: string]>();
 
   played(url: string): void {
     for (const { pattern, digits } of patternsOf(url)) {
-      const known = this.patterns.get(pattern) ?? [0, ""];
+      const known = this.#patterns.get(pattern) ?? [0, ""];
       const [count, before] = known;
-      this.patterns.delete(pattern);
-      this.patterns.set(pattern, digits === before ? known : [count + 1, digits, before]);
+      this.#patterns.delete(pattern);
+      this.#patterns.set(pattern, digits === before ? known : [count + 1, digits]);
     }
-    dropOldest(this.patterns, MAX_PATTERNS);
+    dropOldest(this.#patterns, MAX_PATTERNS);
   }
 
   /** Undefined until one number has changed more often than the others, and for names without an order, such as hashes. */
   nameOf(url: string): string | undefined {
     const [best, second] = patternsOf(url)
-      .map(({ pattern }) => ({ pattern, count: this.patterns.get(pattern)?.[0] ?? 0 }))
+      .map(({ pattern }) => ({ pattern, count: this.#patterns.get(pattern)?.[0] ?? 0 }))
       .sort((a, b) => b.count - a.count);
     return best && best.count > Math.max(1, second?.count ?? 0) ? best.pattern : undefined;
   }
 }
 
-/** Also guesses a track's next segments. */
-export class Tracks extends TrackNames {
-  /** The URLs that probably follow the last one of a track, for a player that does not say. */
-  after(url: string, name: string): string[] {
-    const [, digits = "", before] = this.patterns.get(name) ?? [];
-    const step = before ? Number(digits) - Number(before) : 0;
-    if (name.replace("*", digits) !== url || !(step > 0) || digits.length > MAX_DIGITS) return [];
-    const numberAt = (ahead: number) => String(Number(digits) + ahead * step).padStart(digits.length, "0");
-    return Array.from({ length: NAMED_SEGMENTS - 1 }, (_, at) => name.replace("*", numberAt(at + 1)));
-  }
+/**
+ * The name of a track whose LL-HLS parts are numbered within each segment, as `seg12.3.m4s` is. Undefined for a part whose last
+ * number is too large for that: it counts on through all segments.
+ */
+export function partsTrack(url: string): string | undefined {
+  const name = url.replace(/\d+([^\d/?]+)\d\d?(?=[^\d/?]*\.\w+(\?|$))(?=[^/]*$)/, "*$1*");
+  return name === url ? undefined : name;
 }
 
 /** The URL with `*` in place of one of its numbers, for each of them. */

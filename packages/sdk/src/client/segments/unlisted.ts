@@ -72,7 +72,7 @@ export function notFound(url: string, error: RivuletError): RivuletError {
 export function otherBytes(url: string): RivuletError {
   return new RivuletError(
     "segments-differ",
-    `The origin sent this viewer other bytes for ${shown(url)} than the manifest service got, so this stream comes from the origin. ` +
+    `The origin sent this viewer other bytes for ${shown(url)} than the manifest service got, so this stream comes from the origin until a segment matches. ` +
       "Segments that differ by cookie, by region or with each request cannot be shared: make them the same for all, or exclude them.",
   );
 }

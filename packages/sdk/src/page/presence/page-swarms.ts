@@ -14,6 +14,7 @@ import { TrackNames } from "../../client/segments/tracks.ts";
 import { UnlistedCount } from "../../client/segments/unlisted.ts";
 import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
 import type { Manifest } from "../../content/manifest.ts";
+import { findOrigin } from "../../content/origin-patterns.ts";
 import { manifestSwarmId, streamSwarmId } from "../../content/stream-swarms.ts";
 import { normalizePath } from "../../content/url-path.ts";
 import { sha256 } from "../../platform/crypto.ts";
@@ -104,7 +105,7 @@ export class PageSwarms {
     const options = this.#options;
     const offered = this.#offered;
     const playlist = playlistOrFolder(url, playback);
-    const service = [playlist, url].some((one) => offered?.origins.includes(new URL(one).origin))
+    const service = [playlist, url].some((one) => offered && findOrigin(offered.origins, new URL(one).origin))
       ? offered
       : undefined;
     const isExcluded = titleExclusion(options)(offered, url, playlist) || !servedResources(options)(url);

@@ -37,7 +37,7 @@ export interface GuardInfo {
 
 /** Which streams the server's manifest service lists, and how it identifies them and their segments. */
 export interface ManifestServiceInfo {
-  /** As `URL.origin` writes them. */
+  /** As `URL.origin` writes them. A host may begin with `*.`, for all its subdomains. */
   readonly origins: readonly string[];
   /** The rules of `canonicalUrl`. */
   readonly ignoreQuery: readonly string[];

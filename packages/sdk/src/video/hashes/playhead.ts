@@ -4,8 +4,7 @@ import type { ByteRange } from "../../client/responses/response.ts";
 import type { Playback } from "../../client/segments/playback.ts";
 import { nextSegments, type PlayedSegment } from "../../client/segments/played-segment.ts";
 import type { StreamNames } from "../../client/segments/stream-names.ts";
-import { Tracks } from "../../client/segments/tracks.ts";
-import { unsigned } from "../../content/signed-urls.ts";
+import { partsTrack, TrackNames } from "../../client/segments/tracks.ts";
 import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 
 const MAX_REQUESTED = 1024;
@@ -16,7 +15,7 @@ const MIN_RESTART_MS = 10 * second;
 export class Playhead {
   readonly #names: StreamNames;
   readonly #now: () => number;
-  readonly #tracks = new Tracks();
+  readonly #tracks = new TrackNames();
   readonly #requested = new Set<string>();
   #restartedAt = Number.NEGATIVE_INFINITY;
 
@@ -51,23 +50,29 @@ export class Playhead {
   segmentOf(url: string, range: ByteRange | undefined, playback: Partial<Playback> = {}): PlayedSegment {
     const canonical = this.#names.canonical(url);
     const plain = withoutPlayerParameters(url);
-    const listed = nextSegments(plain, playback);
+    const next = nextSegments(plain, playback);
     // Players switch away from the rendition that they start with.
-    const following = playback.dueInMs ? listed[0] : undefined;
+    const following = playback.dueInMs ? next[0] : undefined;
+    const ofParts = playback.partMs === undefined ? undefined : partsTrack(canonical);
     const name = range
       ? canonical
-      : (this.#tracks.nameOf(canonical) ?? this.#nameByNext(canonical, following));
+      : (ofParts ?? this.#tracks.nameOf(canonical) ?? this.#nameByNext(canonical, following));
     const track = name ?? new URL(".", canonical).href;
-    // A request for a live segment that is not there yet could leave a 404 in the CDN's cache.
-    const mayGuess = name !== undefined && !playback.live && unsigned(plain) === plain;
-    const guessed = mayGuess && !playback.segments ? this.#tracks.after(plain, name) : [];
-    const next = [...listed, ...guessed.map((one) => ({ url: one }))];
-    return { url: plain, range, track, isNamed: name !== undefined, group: `${playback.group ?? ""}`, next };
+    const pattern = range ? `${track}#*` : track;
+    return {
+      url: plain,
+      range,
+      track,
+      pattern,
+      isNamed: name !== undefined,
+      group: `${playback.group ?? ""}`,
+      next,
+    };
   }
 
   /** A track's first segment has a name too if the player gives the next. A viewer then meets others of its rendition sooner. */
   #nameByNext(canonical: string, next: { readonly url: string } | undefined): string | undefined {
-    const pair = new Tracks();
+    const pair = new TrackNames();
     pair.played(canonical);
     if (next) pair.played(this.#names.canonical(next.url));
     return pair.nameOf(canonical);

@@ -1,6 +1,7 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { type ManifestFile, SIGNATURE_HEADER } from "../../client/manifest/manifest-loader.ts";
+import { rangeAt, segmentUrl } from "../../client/segments/byte-ranges.ts";
 import { serviceUrl } from "../../client/segments/service-offer.ts";
 import { type ListedSegment, parseSegmentList } from "../../content/segment-list.ts";
 import { type SegmentQuery, TICKET_HEADER } from "../../content/segment-query.ts";
@@ -46,7 +47,7 @@ export class SegmentLists {
   }
 
   /**
-   * Settles when the segment with this canonical URL is pushed, or will not be. Undefined if it is not expected, or this page is to
+   * Settles when the segment with this canonical `segmentUrl` is pushed, or will not be. Undefined if it is not expected, or this page is to
    * request it for all.
    */
   pushed(name: string, url: string): Promise<void> | undefined {
@@ -160,6 +161,7 @@ export class SegmentLists {
 }
 
 /** A track's URLs differ only in their numbers. */
-function isAfter(url: string, { url: other }: { readonly url: string } = { url }): boolean {
-  return url.length === other.length ? url > other : url.length > other.length;
+function isAfter(url: string, other: ListedSegment | undefined): boolean {
+  const padded = (text: string) => text.replace(/\d+/g, (digits) => digits.padStart(20, "0"));
+  return !!other && padded(url) > padded(segmentUrl(other.url, rangeAt(other.offset, other.sizeBytes)));
 }

@@ -1,4 +1,4 @@
-import { equalBytes, toBase64Url } from "../../base/bytes.ts";
+import { toBase64Url } from "../../base/bytes.ts";
 import { minute, second } from "../../base/time.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
@@ -17,10 +17,11 @@ import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { sleep } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+import { HashCheck } from "./hash-check.ts";
 import { ListedSegments } from "./listed-segments.ts";
 import { LoadedReport } from "./loaded-report.ts";
 import { Meeting } from "./meeting.ts";
-import { type OwnSegment, OwnSegments, PassedGroups } from "./own-segments.ts";
+import type { OwnSegment } from "./own-segments.ts";
 import { Playhead } from "./playhead.ts";
 import { SegmentLists } from "./segment-lists.ts";
 import { StoredTitle } from "./stored-title.ts";
@@ -60,8 +61,7 @@ export class ServiceStream implements StreamHashes {
   readonly #lists: SegmentLists;
   readonly #playhead: Playhead;
   readonly #report = new LoadedReport();
-  readonly #own = new OwnSegments();
-  readonly #passed = new PassedGroups();
+  readonly #check: HashCheck;
   readonly #stored: StoredTitle;
   /** The groups that have had only segments too small for peers, as audio parts are. */
   readonly #isSmall = new Map<string, boolean>();
@@ -69,22 +69,21 @@ export class ServiceStream implements StreamHashes {
   #declined = "";
   #requestedAt = Number.NEGATIVE_INFINITY;
   #batchTimer: ReturnType<typeof setTimeout> | undefined;
-  #hasLeft = false;
-  /** All viewers of LL-HLS request a part at the same moment, so a pushed list would come too late. */
-  #follows: boolean;
+  #hasDiffered = false;
+  #isClosed = false;
 
   constructor(stream: ServedStream, parts: StreamParts) {
     const { playlist, service, isLive } = stream;
     const { options, environment, sources } = parts;
     this.#stream = stream;
     this.#parts = parts;
-    this.#follows = isLive;
+    this.#check = new HashCheck(environment.now);
     this.#names = new StreamNames(playlist, service, options);
     this.#playhead = new Playhead(this.#names, environment.now);
     this.#segments = new ListedSegments({ playlist, isLive }, parts, {
       onDelivered: (folder, from, bytes) =>
         this.#report.count(folder, from === "origin" ? "originBytes" : "peerBytes", bytes),
-      onStale: (url) => this.#leave(url),
+      onStale: (url) => this.#differs(url),
     });
     this.#stored = new StoredTitle({ ...parts, ...stream, names: this.#names, segments: this.#segments });
     this.#lists = new SegmentLists({
@@ -108,19 +107,16 @@ export class ServiceStream implements StreamHashes {
     const { url, range: header, playback } = wait.request;
     const range = rangeOf(header);
     if ((header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
-    const segment = this.#hasLeft
-      ? this.#playhead.segmentOf(url, range, playback)
-      : this.#play(url, range, playback);
-    this.#follows &&= !playback.partMs;
+    const segment = this.#play(url, range, playback);
     const reuse = await this.#stored.request(segment, wait.request);
-    const response = this.#hasLeft ? undefined : await this.#respond(segment, wait, reuse);
+    const response = this.#isIdle ? undefined : await this.#respond(segment, wait, reuse);
     return response ?? (reuse?.by === "revalidation" ? this.#revalidate(wait.request) : undefined);
   }
 
   async keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
     const { url, bytes, offset, playback, headers, isCounted, hashed } = loaded;
     const sizeBytes = hashed?.sizeBytes ?? bytes.byteLength;
-    if (this.#hasLeft) return "not-listed";
+    if (this.#isIdle) return "not-listed";
     if (!this.#names.mayBeListed(url)) return mustMatch();
     const range = rangeAt(offset, sizeBytes);
     const segment = this.#playhead.segmentOf(url, range, playback);
@@ -146,7 +142,7 @@ export class ServiceStream implements StreamHashes {
       loaded.ageMs,
     );
     const own = { segment, hashes, isKnown, headers: storableHeaders(url, loaded) };
-    this.#own.add(own);
+    this.#check.own.add(own);
     // Nobody will want the old segments of a live stream. Counted ones are handed over because a peer has come.
     if (!this.#stream.isLive || hasCompany || isCounted) await this.#seed(own, loaded);
     return why;
@@ -155,22 +151,22 @@ export class ServiceStream implements StreamHashes {
   renew(): void {}
 
   close(): void {
+    this.#isClosed = true;
     this.#stored.close();
-    this.#stopSharing();
-  }
-
-  #stopSharing(): void {
-    this.#hasLeft = true;
     clearTimeout(this.#batchTimer);
     this.#meeting.close();
     this.#lists.close();
     this.#segments.close();
   }
 
+  get #isIdle(): boolean {
+    return this.#isClosed || this.#check.isPaused;
+  }
+
   #play(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
     const { segment, isRestart } = this.#playhead.play(url, range, playback);
     if (isRestart) this.#segments.forget();
-    if (segment.isNamed) this.#meeting.played(segment.track);
+    if (segment.isNamed && !this.#isClosed) this.#meeting.played(segment.track);
     return segment;
   }
 
@@ -187,14 +183,14 @@ export class ServiceStream implements StreamHashes {
     );
     if (reuse?.by === "http-cache") return undefined;
     const { file, isReused } = await this.#hashesOf(segment, wait, reuse);
-    if (!file || this.#hasLeft) return undefined;
+    if (!file || this.#isIdle) return undefined;
     // The download budget counts what the service's hashes have saved.
     const folder = isReused ? undefined : this.#names.placeOf(segment).folder;
     const onLoaded = (isWhole: boolean) => {
-      if (this.#hasLeft) return;
+      if (this.#isClosed) return;
       const received = {
         file,
-        headers: this.#passed.headers(segment),
+        headers: this.#check.passed.headers(segment),
         responseUrl: isWhole ? url : undefined,
         hasBytes: true,
       };
@@ -239,7 +235,7 @@ export class ServiceStream implements StreamHashes {
   }
 
   #whyNotListed(segment: PlayedSegment): Unlisted {
-    const error = this.#lists.error(segment.track);
+    const error = this.#lists.error(segment.pattern);
     if (error) return refused(error);
     if (!this.#meeting.hasCompany) return "alone";
     return this.#declined === keyOfSegment(segment) ? "not-on-peers" : "too-early";
@@ -250,10 +246,10 @@ export class ServiceStream implements StreamHashes {
     await this.#compare();
     const seeds = maySeed(this.#parts);
     // A viewer who only downloads indexes it too, as evidence for what peers send after it.
-    if (this.#hasLeft || (!seeds && (this.#stream.isLive || !this.#parts.policy.connects))) return;
+    if (this.#isClosed || (!seeds && (this.#stream.isLive || !this.#parts.policy.connects))) return;
     const file = await own.hashes();
     if (seeds && !hashed) await this.#segments.seed(keyOfSegment(segment), file, bytes);
-    if (this.#hasLeft) return;
+    if (this.#isClosed) return;
     const isOnDisk = await this.#stored.keep(segment, {
       file,
       headers,
@@ -277,7 +273,7 @@ export class ServiceStream implements StreamHashes {
     this.#stored.offerTrack(segment).then(
       (places) => {
         for (const place of places) this.#report.offers(place);
-        if (places.length > 0 && this.#meeting.hasCompany && !this.#hasLeft) this.#sendOffers();
+        if (places.length > 0 && this.#meeting.hasCompany && !this.#isClosed) this.#sendOffers();
       },
       () => undefined,
     );
@@ -299,12 +295,16 @@ export class ServiceStream implements StreamHashes {
 
   /** Gets the hashes of a segment if it can wait for them, and those of the next ones. */
   async #list(segment: PlayedSegment, wait: HashesWait): Promise<void> {
-    if (!this.#passed.has(segment) && !(await this.#ownOf(segment, wait)) && !this.#passed.has(segment))
+    if (
+      !this.#check.passed.has(segment) &&
+      !(await this.#ownOf(segment, wait)) &&
+      !this.#check.passed.has(segment)
+    )
       return;
-    if (!this.#listed(segment)) await wait.forList(this.#lists.loading(segment.track));
+    if (!this.#listed(segment)) await wait.forList(this.#lists.loading(segment.pattern));
     // For all of the time: if a crowd sent requests whenever a list was late, the next one would be later.
     if (!this.#listed(segment))
-      await wait.forList(this.#lists.pushed(segment.track, this.#names.pathOf(segment)));
+      await wait.forList(this.#lists.pushed(segment.pattern, this.#names.pathOf(segment)));
     const file = this.#listed(segment);
     if (file || wait.listMs <= 0) {
       const ahead = file ? this.#segments.ahead(file, MIN_AHEAD) : 0;
@@ -325,18 +325,18 @@ export class ServiceStream implements StreamHashes {
   }
 
   async #ownOf(segment: PlayedSegment, wait: HashesWait): Promise<OwnSegment | undefined> {
-    if (!this.#own.of(segment)) await wait.for(this.#own.added, HAND_OVER_MS);
-    return this.#own.of(segment);
+    if (!this.#check.own.of(segment)) await wait.for(this.#check.own.added, HAND_OVER_MS);
+    return this.#check.own.of(segment);
   }
 
   #listed(segment: PlayedSegment): FileHashes | undefined {
-    return this.#passed.has(segment) ? this.#segments.find(this.#names.listedAs(segment)) : undefined;
+    return this.#check.passed.has(segment) ? this.#segments.find(this.#names.listedAs(segment)) : undefined;
   }
 
   #request(segment: PlayedSegment, waiting: boolean): Promise<void> | undefined {
-    return this.#lists.request(segment.track, async () => {
-      const own = this.#own.of(segment);
-      const optional = this.#passed.has(segment);
+    return this.#lists.request(segment.pattern, async () => {
+      const own = this.#check.own.of(segment);
+      const optional = this.#check.passed.has(segment);
       if (waiting) this.#offer(segment, true);
       const check = own && {
         ...asNamed(own.segment),
@@ -344,8 +344,8 @@ export class ServiceStream implements StreamHashes {
         optional,
       };
       const wanted = waiting ? [asNamed(segment), ...segment.next] : optional || check ? segment.next : [];
-      const { track, group, isNamed } = segment;
-      const follow = this.#follows && isNamed ? { track, group } : undefined;
+      const { pattern, group, isNamed } = segment;
+      const follow = this.#stream.isLive && isNamed ? { track: pattern, group } : undefined;
       return this.#query({ waiting, follow, check, wanted });
     });
   }
@@ -381,21 +381,16 @@ export class ServiceStream implements StreamHashes {
   }
 
   async #compare(): Promise<void> {
-    for (const own of this.#own.all) {
-      const listed = this.#segments.find(this.#names.listedAs(own.segment));
-      if (!listed) continue;
-      if (equalBytes(listed.root, (await own.hashes()).root)) this.#passed.add(own);
-      // The HTTP cache still has the version before the service's, and so does the store.
-      else if (await own.isKnown) this.#passed.delete(own.segment);
-      else return this.#leave(own.segment.url);
-      this.#own.compared(own);
-    }
+    const url = await this.#check.compare((segment) => this.#segments.find(this.#names.listedAs(segment)));
+    if (url) this.#differs(url);
   }
 
   /** The origin gives this viewer other bytes than the service. */
-  #leave(url: string): void {
-    if (!this.#hasLeft) this.#parts.problem(otherBytes(url));
+  #differs(url: string): void {
+    if (!this.#hasDiffered && !this.#isClosed) this.#parts.problem(otherBytes(url));
+    this.#hasDiffered = true;
+    this.#check.failed();
+    this.#segments.forget();
     void this.#stored.index.discard();
-    this.#stopSharing();
   }
 }

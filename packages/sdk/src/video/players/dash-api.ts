@@ -103,11 +103,45 @@ export interface DashFragmentRequest {
   readonly startTime: number;
   readonly duration?: number;
   readonly isPartialSegmentRequest: boolean;
+  /** Its place in the representation, and its start on the media's own timeline, s. */
+  readonly index?: number;
+  readonly mediaStartTime?: number;
+  readonly timescale?: number;
   readonly representation?: {
     readonly id?: string;
-    readonly adaptation?: { readonly period?: { readonly id: string } };
+    readonly index?: number;
+    readonly bandwidth?: number;
+    readonly adaptation?: { readonly index?: number; readonly period?: DashPeriod };
   } | null;
   startDate: Date;
   firstByteDate: Date;
   resourceTimingValues?: object | undefined;
+}
+
+/** Times are in s. */
+interface DashPeriod {
+  readonly id: string;
+  readonly index?: number;
+  readonly start?: number;
+  readonly duration?: number;
+  readonly mpd?: { readonly manifest: DashMpd };
+}
+
+/** As dash.js has parsed it. A Representation has what it inherits. */
+interface DashMpd {
+  readonly Period: readonly {
+    readonly AdaptationSet: readonly {
+      readonly Representation: readonly { readonly SegmentTemplate?: DashSegmentTemplate }[];
+    }[];
+  }[];
+}
+
+export interface DashSegmentTemplate {
+  readonly media?: string;
+  readonly startNumber?: number;
+  readonly endNumber?: number;
+  readonly duration?: number;
+  readonly SegmentTimeline?: {
+    readonly S?: readonly { readonly t?: number; readonly d: number; readonly r?: number }[];
+  };
 }

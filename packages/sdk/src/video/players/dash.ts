@@ -4,6 +4,7 @@ import type { RivuletRequestInit } from "../../client/segments/playback.ts";
 import type { DashFragmentLoaded, DashPlayer, DashRequest, DashXhrLoader } from "./dash-api.ts";
 import { DashSegmentLoad } from "./dash-loader.ts";
 import { measureDash } from "./dash-quality.ts";
+import { dashSegments } from "./dash-segments.ts";
 import { type GuardedSource, guardedSource } from "./guarded-source.ts";
 import { hiddenField } from "./hidden-field.ts";
 import { isSupported, sharedRequest } from "./segment-request.ts";
@@ -129,6 +130,11 @@ class DashExtension {
   /** The page's modifiers and interceptors have changed the request already. */
   #sharedRequest(request: DashRequest, { authHeaders }: SegmentSource): RivuletRequestInit | undefined {
     const { url, headers = {}, credentials } = request;
+    const stream = streamOf(this.#player);
+    const fragment = request.customData.request;
+    // A request for a live segment that is not there yet could leave a 404 in the CDN's cache.
+    const segments =
+      !stream.live && fragment?.type === "MediaSegment" ? attempt(() => dashSegments(url, fragment)) : [];
     return sharedRequest({
       url,
       // dash.js sends no headers without a value.
@@ -137,7 +143,8 @@ class DashExtension {
       authHeaders,
       dueMs: dashDueInMs(this.#player, request),
       stream: {
-        ...streamOf(this.#player),
+        ...stream,
+        ...(segments?.length && { segments }),
         group: groupOf(request),
         ...attempt(() => targetOf(this.#player, request)),
       },
