@@ -20,6 +20,7 @@ let home: string;
 /** What the two packages and the consumer need of others. */
 const SERVER_PARTS = [
   "ws",
+  "aws4fetch",
   "ipaddr.js",
   "jose",
   "jsonc-parser",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { basename, join } from "node:path";
 import type { TestContext } from "node:test";
@@ -8,7 +8,7 @@ import { decodeServerMessage, type SegmentsMessage } from "@rivulet/sdk/protocol
 import { type SegmentQuery, TICKET_HEADER } from "#sdk/content/segment-query.ts";
 import { waitFor } from "../wait-for.ts";
 import { identity } from "./identities.ts";
-import { serve } from "./manifest-stage.ts";
+import { mediaPlaylist, serve } from "./manifest-stage.ts";
 import { TestClient } from "./test-client.ts";
 import { hashOf, storeFolder } from "./title-stage.ts";
 
@@ -32,10 +32,26 @@ export async function packager(t: TestContext, gate: Gate = () => false) {
     if (!existsSync(path)) return void response.writeHead(404).end();
     const bytes = readFileSync(path);
     const headers = { etag: `"${hashOf(bytes)}"`, "last-modified": statSync(path).mtime.toUTCString() };
+    const [first, last] =
+      /^bytes=(\d+)-(\d+)$/
+        .exec(request.headers.range ?? "")
+        ?.slice(1)
+        .map(Number) ?? [];
     if (request.headers["if-none-match"] === headers.etag) response.writeHead(304, headers).end();
+    else if (first !== undefined && last !== undefined && last < bytes.length)
+      response
+        .writeHead(206, { ...headers, "content-range": `bytes ${first}-${last}/${bytes.length}` })
+        .end(bytes.subarray(first, last + 1));
     else response.writeHead(200, { ...headers, "content-length": bytes.length }).end(bytes);
   });
   const base = `${cdn}/live/`;
+  const listed = new Map<string, string[]>();
+  const write = (name: string, bytes: Uint8Array | string = segmentBytes(name)) =>
+    writeFileSync(join(folder, name), bytes);
+  const writePlaylist = (name: string, text: string) => {
+    write("draft", text);
+    renameSync(join(folder, "draft"), join(folder, name));
+  };
   return {
     cdn,
     base,
@@ -46,11 +62,15 @@ export async function packager(t: TestContext, gate: Gate = () => false) {
       mapped: { originMap: [`${base}=${folder}`], trustProxy: ["loopback"] },
       downloaded: { origins: [cdn], manifestAllowPrivate: true, trustProxy: ["loopback"] },
     },
-    /** By default it was written a second ago, so the service takes it for complete. */
-    write(name: string, { bytes = segmentBytes(name), ageMs = 1000 } = {}): void {
-      writeFileSync(join(folder, name), bytes);
-      const at = new Date(Date.now() - ageMs);
-      utimesSync(join(folder, name), at, at);
+    /** No playlist names it. */
+    write,
+    writePlaylist,
+    /** Writes a segment of 2 s, and appends it to a playlist. */
+    publish(name: string, { bytes = segmentBytes(name), playlist = "index.m3u8" } = {}): void {
+      const names = [...(listed.get(playlist) ?? []), name];
+      listed.set(playlist, names);
+      write(name, bytes);
+      writePlaylist(playlist, mediaPlaylist(names));
     },
   };
 }
@@ -62,6 +82,7 @@ interface Joining {
   /** The query of its URLs. */
   readonly signature?: string;
   readonly track?: string;
+  readonly playlist?: string;
   /** Default: that of its WebSocket. */
   readonly httpUrl?: string;
 }
@@ -84,13 +105,20 @@ export function rightHashes(...names: readonly string[]): Record<string, string>
 
 /** A page's WebSocket and its requests for segment lists, from an address of its own. */
 export async function liveViewer(t: TestContext, url: string, joining: Joining) {
-  const { base, n, address = `11.0.0.${n}`, signature = "", track = "*.ts" } = joining;
+  const {
+    base,
+    n,
+    address = `11.0.0.${n}`,
+    signature = "",
+    track = "*.ts",
+    playlist = "index.m3u8",
+  } = joining;
   const headers = { "x-forwarded-for": address };
   const client = await TestClient.connect(url, { headers });
   t.after(() => client.socket.terminate());
   client.send({ type: "hello", version: 1, ...identity(n) });
   const { manifests } = await client.next("welcome");
-  const query = `playlist=${base}index.m3u8${manifests?.mapped ? "&mapped=1" : ""}`;
+  const query = `playlist=${encodeURIComponent(base + playlist + signature)}${manifests?.mapped ? "&mapped=1" : ""}`;
   const messages: SegmentsMessage[] = [];
   /** Resolves when the server has handled all that was sent, and all that it has sent before has arrived. */
   const settle = async () => {

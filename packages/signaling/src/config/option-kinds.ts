@@ -135,6 +135,12 @@ export const webOrigin: ReadText = (text) => {
   return origin !== undefined && /^https?:/.test(origin) ? origin : undefined;
 };
 
+/** A `webOrigin` whose host may begin with `*.`, before a domain of at least two labels. */
+export const originPattern: ReadText = (text) => {
+  const origin = webOrigin(text);
+  return origin && /^https?:\/\/(\*\.(?=.+\.[a-z]))?[^*]+$/.test(origin) ? origin : undefined;
+};
+
 /** Any origin that `URL` knows, as it writes it; not a URL that has more than an origin, such as a path. */
 export const originText: ReadText = (text) => {
   if (!URL.canParse(text)) return undefined;

@@ -15,13 +15,13 @@ import {
   nonEmpty,
   type OptionValues,
   oneOf,
+  originPattern,
   type Row,
   redisUrl,
   regularExpression,
   stunUrl,
   trustedProxy,
   turnUrl,
-  webOrigin,
 } from "./option-kinds.ts";
 import { originMapping, urlPrefix } from "./origin-mapping.ts";
 import { pageOrigin } from "./page-origin.ts";
@@ -407,21 +407,21 @@ const OPTION_TABLE = {
   origins: {
     heading: "Manifest service",
     ...list,
-    read: webOrigin,
-    takes: "origins such as https://www.example",
-    help: "origins that the service may fetch from",
+    read: originPattern,
+    takes: "origins such as https://cdn.example or https://*.video.example",
+    help: "origins that the service may fetch from; https://*.video.example allows all subdomains",
   },
   /**
-   * `PREFIX=DIR` or `PREFIX=URL`: the service reads the URLs below a public prefix from a folder or an internal address,
-   * so that hashing costs no CDN egress. The prefix needs no entry in `origins`.
+   * `PREFIX=DIR`, `PREFIX=URL` or `PREFIX=s3://BUCKET/PATH`: the service reads the URLs below a public prefix from a folder, an
+   * internal address or a bucket, so that hashing costs no CDN egress. The prefix needs no entry in `origins`.
    */
   originMap: {
     ...list,
     hasSpaces: true,
     read: originMapping,
-    takes: "PREFIX=DIR or PREFIX=URL, such as https://cdn.example/video/=/srv/video",
+    takes: "PREFIX=DIR, PREFIX=URL or PREFIX=s3://BUCKET/PATH, such as https://cdn.example/video/=/srv/video",
     placeholder: "PREFIX=TARGET",
-    help: "hash the URLs below a public prefix from a folder or an internal URL",
+    help: "hash the URLs below a public prefix from a folder, an internal URL or an S3 bucket",
   },
   /** URL prefixes of playlists or segments that are never shared. Pages learn the list when they connect. */
   manifestExclude: { ...urlPrefixes, help: "URL prefixes of playlists or segments that are never shared" },

@@ -1,3 +1,4 @@
+import { findOrigin } from "@rivulet/sdk/content";
 import { headerName, originText } from "./option-kinds.ts";
 import { badOption } from "./option-names.ts";
 import { byName, isObject, membersOfFile, type Written } from "./written.ts";
@@ -28,7 +29,7 @@ function originNamed({ name, where }: Written, served: readonly string[]): strin
   // A path would suggest that the headers are sent only there.
   if (origin === undefined)
     throw badOption(`The key ${where} must be an origin without a path or a login, as in ${EXAMPLE}.`);
-  if (!served.includes(origin))
+  if (!findOrigin(served, origin))
     throw badOption(`${origin} ${where} is not an origin of the manifest service; add it to --origins.`);
   return origin;
 }

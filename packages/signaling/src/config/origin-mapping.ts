@@ -7,18 +7,21 @@ export const urlPrefix: ReadText = (text) => {
   return username === "" && password === "" ? href : undefined;
 };
 
-/** One entry of `--origin-map`. Both URLs end with a slash. */
+/** One entry of `--origin-map`. The URLs end with a slash, and so does a path in a bucket. */
 export type OriginMapping = { readonly prefix: string } & (
   | { readonly type: "folder"; readonly path: string }
   | { readonly type: "url"; readonly url: string }
+  | { readonly type: "bucket"; readonly bucket: string; readonly path: string }
 );
 
-/** Reads `PREFIX=DIR` or `PREFIX=URL`. */
+/** Reads `PREFIX=DIR`, `PREFIX=URL` or `PREFIX=s3://BUCKET/PATH`. */
 export function readOriginMapping(text: string): OriginMapping | undefined {
   const [, given = "", target = ""] = /^([^=]+)=(.+)$/s.exec(text) ?? [];
   const prefix = asFolder(given);
   if (prefix === undefined || /\p{Cc}/u.test(target)) return undefined;
   if (!target.includes("://")) return { prefix, type: "folder", path: target };
+  const [, bucket, path = ""] = /^s3:\/\/(\w[\w.-]*)(?:\/(.*))?$/i.exec(target) ?? [];
+  if (bucket) return { prefix, type: "bucket", bucket, path: path.replace(/[^/]$/, "$&/") };
   const url = asFolder(target);
   return url === undefined ? undefined : { prefix, type: "url", url };
 }

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { createPublicKey, generateKeyPairSync, verify } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { MemoryHub } from "#signaling/cluster/memory.ts";
-import type { SignalingOptions } from "#signaling/index.ts";
+import { liveEvent as event, SOURCES, type Viewer } from "#test/support/signaling/live-event.ts";
 import {
   liveViewer,
   packager,
@@ -16,48 +16,12 @@ import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running
 import { storeFolder, titleStage } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
-type Source = "mapped" | "downloaded";
-const SOURCES: readonly Source[] = ["mapped", "downloaded"];
-
-/** Its CDN serves a URL whose `token` begins with "paid", or with the channel's name. */
-async function event(t: TestContext, source: Source = "mapped", options: Partial<SignalingOptions> = {}) {
-  const revoked = new Set<string>();
-  const site = await packager(t, ({ searchParams, pathname }, response) => {
-    const token = searchParams.get("token") ?? "";
-    const isValid = token.startsWith("paid") || (token !== "" && pathname.endsWith(`${token}.ts`));
-    return (!isValid || revoked.has(token)) && response.writeHead(403).end();
-  });
-  const clock = { aheadMs: 0 };
-  const server = await runningServer(
-    t,
-    { ...site.sources[source], ...options },
-    { epochNow: () => Date.now() + clock.aheadMs },
-  );
-  const viewer = (n: number, more = {}) =>
-    liveViewer(t, server.url, { base: site.base, n, signature: `?token=paid-${n}`, ...more });
-  /** Viewers who have each requested segment 0, and follow its track. */
-  const audience = async (count: number) => {
-    site.write("0.ts");
-    const viewers = [];
-    for (let n = 1; n <= count; n++) viewers.push(await viewer(n));
-    for (const one of viewers) assert.deepEqual(await one.ask("0.ts"), rightHashes("0.ts"));
-    for (const one of viewers) await one.messages();
-    site.requests.length = 0;
-    return viewers as [Viewer, Viewer, Viewer, ...Viewer[]];
-  };
-  return { ...site, server, clock, revoked, viewer, audience };
-}
-
-type Viewer = Awaited<ReturnType<typeof liveViewer>>;
-
 for (const source of SOURCES) {
-  test(`${source}: once two addresses have requested a segment, all followers get one signed list`, async (t) => {
-    const { audience, write, server } = await event(t, source);
+  test(`${source}: once a viewer has requested a segment that the playlist names, all followers get one signed list`, async (t) => {
+    const { audience, publish, server } = await event(t, source);
     const [ann, bob, ...others] = await audience(5);
-    write("1.ts");
+    publish("1.ts");
     await ann.ask("1.ts");
-    assert.deepEqual(await bob.pushed(), {});
-    await bob.ask("1.ts");
     const got = await Promise.all([ann, bob, ...others].map((one) => one.messages()));
     const { list, signature } = got[0]?.[0] ?? assert.fail();
     assert.deepEqual(got, Array(5).fill(got[0]?.slice(0, 1)));
@@ -71,46 +35,52 @@ for (const source of SOURCES) {
     );
   });
 
-  test(`${source}: an unfinished segment that one client names reaches no other address`, async (t) => {
-    const { audience, write } = await event(t, source);
-    const [early, ann, bob] = await audience(3);
-    write("1.ts", { bytes: segmentBytes("1.ts").subarray(0, 2000) });
-    for (const live of [false, true, false]) await early.ask("1.ts", { live });
-    write("1.ts", { ageMs: 200 });
-    // A look at a file that has been at rest is shared for a moment.
-    await new Promise((resolve) => setTimeout(resolve, 25));
+  test(`${source}: an unfinished segment reaches nobody else, however many addresses name it`, async (t) => {
+    const { audience, write, publish } = await event(t, source);
+    const [ann, bob, ...early] = await audience(6);
+    write("1.ts", segmentBytes("1.ts").subarray(0, 2000));
+    for (const live of [false, true, false]) for (const one of early) await one.ask("1.ts", { live });
+    publish("1.ts");
     assert.deepEqual([await ann.pushed(), await ann.ask("1.ts")], [{}, rightHashes("1.ts")]);
-    assert.deepEqual(await bob.ask("1.ts"), rightHashes("1.ts"));
-    assert.deepEqual(await early.pushed(), rightHashes("1.ts"));
+    for (const one of [bob, ...early]) assert.deepEqual(await one.pushed(), rightHashes("1.ts"));
   });
 
   test(`${source}: a viewer whom the CDN refuses gets no ticket, and none of the track's hashes`, async (t) => {
-    const { audience, viewer, write } = await event(t, source);
+    const { audience, viewer, publish } = await event(t, source);
     const [ann, bob] = await audience(3);
     const thief = await viewer(9, { signature: "?token=forged" });
     assert.deepEqual(await thief.ask("0.ts"), {});
-    write("1.ts");
+    publish("1.ts");
     for (const one of [ann, bob]) await one.ask("1.ts");
     assert.deepEqual([await thief.ask("1.ts"), await thief.messages()], [{}, []]);
   });
 
   test(`${source}: a signature that has expired holds up no other viewer`, async (t) => {
-    const { audience, write, revoked } = await event(t, source);
+    const { audience, publish, revoked } = await event(t, source);
     const [ann, bob, cem] = await audience(3);
-    write("1.ts");
+    publish("1.ts");
     revoked.add("paid-1");
     assert.deepEqual(await ann.ask("1.ts"), {});
     for (const one of [bob, cem]) assert.deepEqual(await one.ask("1.ts"), rightHashes("1.ts"));
   });
 
-  test(`${source}: a segment that was written long ago admits to no live track`, async (t) => {
-    const { viewer, write } = await event(t, source);
-    write("0.ts", { ageMs: 600_000 });
-    const response = await (await viewer(1)).post(["0.ts"]);
-    assert.deepEqual(
-      [response.headers.get("rivulet-ticket"), (await response.json()).segments.length],
-      [null, 1],
-    );
+  test(`${source}: a slate that the CDN sends for expired signatures reaches nobody else`, async (t) => {
+    let isExpired = false;
+    const { audience, publish } = await event(t, source, {
+      gate: ({ search, pathname }, response) =>
+        isExpired &&
+        /paid-[4-6]/.test(search) &&
+        pathname.endsWith(".ts") &&
+        response.end(segmentBytes("slate", 4000)),
+    });
+    const [ann, bob, cem, ...expired] = await audience(6);
+    isExpired = true;
+    for (const name of ["1.ts", "2.ts"]) {
+      publish(name);
+      for (const one of expired) await one.ask(name);
+      assert.deepEqual([await cem.pushed(), await ann.ask(name)], [{}, rightHashes(name)]);
+      for (const one of [bob, cem]) assert.deepEqual(await one.pushed(), rightHashes(name));
+    }
   });
 
   test(`${source}: signed viewers without a WebSocket cost the CDN a few requests for each segment, not one each`, async (t) => {
@@ -119,51 +89,43 @@ for (const source of SOURCES) {
     const { post, clock } = await titleStage(t, source === "mapped" ? [] : [site.cdn], { originMap });
     const loaded = [{ folder: site.base, files: [], originBytes: 0, peerBytes: 20_000 }];
     const requestsFor = async (name: string) => {
-      site.write(name);
+      const playlist = `${name.slice(0, 4)}.m3u8`;
+      site.publish(name, { playlist });
       site.requests.length = 0;
       for (let n = 0; n < 30; n++) {
         const listed = await post([`/live/${name}?token=${n}`], {
           live: true,
+          playlist: `/live/${playlist}?token=${n}`,
           viewer: `${n}`,
           address: `${n}`,
           loaded,
         });
         assert.deepEqual(Object.values(listed), Object.values(rightHashes(name)));
       }
-      return site.requests.length;
+      return site.requests.filter((line) => line.includes(".ts")).length;
     };
     assert.equal(await requestsFor("cam1-100.ts"), 30);
-    assert.ok((await requestsFor("cam1-101.ts")) <= 3);
+    assert.equal(await requestsFor("cam1-101.ts"), source === "mapped" ? 1 : 2);
     assert.equal(await requestsFor("cam2-101.ts"), 30, "another channel");
     clock.pass(120_000);
     assert.equal(await requestsFor("cam1-102.ts"), 30, "the admission has ended");
   });
 }
 
-test("a client that takes the channel's number for the segment's gets nothing of another channel", async (t) => {
-  const { viewer, write } = await event(t);
-  const paying = await Promise.all([1, 2].map((n) => viewer(n, { track: "*_chan9.ts" })));
-  const other = await viewer(3, { track: "100_chan*.ts", signature: "?token=chan7" });
-  for (const name of ["100_chan7.ts", "100_chan9.ts"]) write(name);
-  assert.deepEqual(await other.ask("100_chan7.ts"), rightHashes("100_chan7.ts"));
-  for (const one of paying) await one.ask("100_chan9.ts");
-  assert.deepEqual([await other.ask("100_chan9.ts"), await other.pushed()], [{}, {}]);
-});
-
 test("viewers whose URLs get different bytes are sent no hashes of another's", async (t) => {
-  const site = await packager(t, ({ pathname, search }, response) =>
-    response.end(segmentBytes(pathname + search)),
-  );
-  const server = await runningServer(t, site.sources.downloaded);
-  const viewers = await Promise.all(
-    [1, 2, 3].map((n) => liveViewer(t, server.url, { base: site.base, n, signature: `?token=${n}` })),
-  );
-  for (const name of ["0.ts", "1.ts", "2.ts"])
+  const { viewer, publish } = await event(t, "downloaded", {
+    gate: ({ pathname, search }, response) =>
+      pathname.endsWith(".ts") && response.end(segmentBytes(pathname + search)),
+  });
+  const viewers = await Promise.all([1, 2, 3].map((n) => viewer(n, { signature: `?token=${n}` })));
+  for (const name of ["0.ts", "1.ts", "2.ts"]) {
+    publish(name);
     for (const [at, one] of viewers.entries())
       assert.deepEqual(
         Object.values(await one.ask(name)),
         Object.values(rightHashes(`/live/${name}?token=${at + 1}`)),
       );
+  }
   assert.deepEqual(
     Object.values((await viewers[2]?.pushed()) ?? {}),
     Object.values(rightHashes("/live/1.ts?token=3", "/live/2.ts?token=3")),
@@ -171,69 +133,56 @@ test("viewers whose URLs get different bytes are sent no hashes of another's", a
 });
 
 test("a ticket ends within five minutes, or with its signature, and the page is told", async (t) => {
-  const { audience, viewer, write, clock } = await event(t);
+  const { audience, viewer, publish, clock } = await event(t);
   const [ann, bob, cem] = await audience(3);
   const brief = await viewer(4, { signature: `?token=paid&expires=${Math.round(Date.now() / 1000) + 100}` });
   await brief.ask("0.ts");
+  publish("1.ts");
+  await ann.ask("1.ts");
+  await cem.messages();
   const isEnded = async (one: Viewer) =>
     (await one.messages()).some(({ list, oneIn }) => list === "" && oneIn === 1);
   clock.aheadMs = 101_000;
   await waitFor(() => isEnded(brief));
-  write("1.ts");
-  for (const one of [ann, bob]) await one.ask("1.ts");
-  assert.deepEqual([await brief.pushed(), await cem.pushed()], [{}, rightHashes("1.ts")]);
+  publish("2.ts");
+  await bob.ask("2.ts");
+  assert.deepEqual([await brief.pushed(), await cem.pushed()], [{}, rightHashes("2.ts")]);
   clock.aheadMs = 300_000;
   await waitFor(() => isEnded(cem));
 });
 
 test("a forged ticket follows nothing, and another rendition replaces the one before", async (t) => {
-  const { audience, viewer, write, base } = await event(t);
+  const { audience, viewer, publish, base } = await event(t);
   const [ann, bob, cem] = await audience(3);
   const forger = await viewer(4);
   const ticket = (await forger.post(["0.ts"])).headers.get("rivulet-ticket") ?? assert.fail();
   for (const forged of ["", "...", ticket.replace(/\.1/, ".2"), ticket.slice(0, -1), `${ticket}é`])
     forger.client.send({ type: "follow", ticket: forged });
-  write("hd0.ts");
+  publish("hd0.ts");
   await cem.ask("hd0.ts", { follow: { track: `${base}hd*.ts`, group: "video" } });
-  write("1.ts");
+  publish("1.ts");
   for (const one of [ann, bob]) await one.ask("1.ts");
   assert.deepEqual([await forger.pushed(), await cem.pushed()], [{}, {}]);
 });
 
 test("a page that stops following is sent no more, and a ticket holds on its next connection", async (t) => {
-  const { audience, viewer, write } = await event(t);
+  const { audience, viewer, publish } = await event(t);
   const [ann, bob, cem] = await audience(3);
   const ticket = (await cem.post(["0.ts"])).headers.get("rivulet-ticket") ?? assert.fail();
   const returning = await viewer(4);
   cem.client.send({ type: "follow", ticket, stop: true });
   returning.client.send({ type: "follow", ticket });
   for (const one of [cem, returning]) await one.messages();
-  write("1.ts");
+  publish("1.ts");
   for (const one of [ann, bob]) await one.ask("1.ts");
   assert.deepEqual([await cem.pushed(), await returning.pushed()], [{}, rightHashes("1.ts")]);
-});
-
-test("a slate that the CDN sends to an admitted viewer reaches nobody else", async (t) => {
-  let isRevoked = false;
-  const site = await packager(
-    t,
-    ({ search }, response) => isRevoked && search === "?token=1" && response.end(segmentBytes("slate", 6000)),
-  );
-  const server = await runningServer(t, site.sources.downloaded);
-  const join = (n: number) => liveViewer(t, server.url, { base: site.base, n, signature: `?token=${n}` });
-  const [revoked, ...others] = [await join(1), await join(2), await join(3), await join(4)] as const;
-  for (const name of ["0.ts", "1.ts"]) site.write(name);
-  for (const one of [revoked, ...others]) await one.ask("0.ts");
-  isRevoked = true;
-  await revoked.ask("1.ts");
-  for (const one of others.slice(0, 2)) assert.deepEqual(await one.ask("1.ts"), rightHashes("1.ts"));
-  assert.equal((await others[2].pushed())["1.ts"], rightHashes("1.ts")["1.ts"]);
 });
 
 test("a segment that grows within the second of its only validator is hashed again", async (t) => {
   const date = new Date().toUTCString();
   let bytes = segmentBytes("0.ts").subarray(0, 2000);
-  const site = await packager(t, (_url, response, { headers }) => {
+  const site = await packager(t, ({ pathname }, response, { headers }) => {
+    if (!pathname.endsWith(".ts")) return false;
     const head = { date, "last-modified": date };
     if (headers["if-modified-since"]) return response.writeHead(304, head).end();
     return response.writeHead(200, { ...head, "content-length": bytes.length }).end(bytes);
@@ -247,29 +196,57 @@ test("a segment that grows within the second of its only validator is hashed aga
   );
 });
 
-test("once two watermarks have each gone to two addresses, every viewer's URL is checked again", async (t) => {
+test("once a viewer's check shows that watermarks differ, every viewer's URL is checked again", async (t) => {
   const markOf = (name: string, n: number) => (name === "0.ts" ? name : `${name} ${n % 2}`);
-  const site = await packager(t, ({ pathname, searchParams }, response, { headers }) => {
-    const mark = markOf(pathname.slice(-4), Number(searchParams.get("token")));
-    response.writeHead(headers["if-none-match"] === `"${mark}"` ? 304 : 200, { etag: `"${mark}"` });
-    return response.end(segmentBytes(mark));
+  const { audience, publish, base, problems } = await event(t, "downloaded", {
+    gate: ({ pathname, search }, response, { headers }) => {
+      if (!pathname.endsWith(".ts")) return false;
+      const mark = markOf(pathname.slice(-4), Number(search.at(-1)));
+      response.writeHead(headers["if-none-match"] === `"${mark}"` ? 304 : 200, { etag: `"${mark}"` });
+      return response.end(segmentBytes(mark));
+    },
   });
-  const server = await runningServer(t, site.sources.downloaded);
-  const join = (n: number) => liveViewer(t, server.url, { base: site.base, n, signature: `?token=${n}` });
-  const early = await Promise.all([1, 2, 3, 4].map(join));
-  for (const one of early) await one.ask("0.ts");
-  for (const n of [5, 6, 7, 8]) await (await join(n)).ask("1.ts");
-  for (const [at, one] of early.entries())
+  const viewers = await audience(4);
+  const [ann, bob] = viewers;
+  publish("1.ts");
+  await ann.ask("1.ts");
+  await bob.ask("1.ts", { check: { url: `${base}1.ts?token=paid-2`, root: "other" } });
+  publish("2.ts");
+  for (const [at, one] of viewers.entries())
     assert.deepEqual(
       Object.values(await one.ask("2.ts")),
       Object.values(rightHashes(markOf("2.ts", at + 1))),
     );
+  assert.match(problems(), /give different bytes/);
+});
+
+test("followers who never request a segment cost the others none", async (t) => {
+  const { audience, publish, viewer } = await event(t);
+  const [ann, bob] = await audience(130);
+  publish("1.ts");
+  await ann.ask("1.ts");
+  await bob.messages();
+  for (const name of ["2.ts", "3.ts"]) {
+    publish(name);
+    await waitFor(async () => (await bob.pushed())[name] === rightHashes(name)[name]);
+  }
+  const late = await viewer(200);
+  await late.ask("2.ts");
+  assert.deepEqual(await late.pushed(), rightHashes("3.ts"), "a newcomer is sent the last list");
+});
+
+test("a segment of 40 MB is pushed too", async (t) => {
+  const { audience, publish, problems } = await event(t);
+  const [ann, bob] = await audience(2);
+  publish("1.ts", { bytes: segmentBytes("1.ts", 40e6) });
+  await ann.ask("1.ts");
+  assert.deepEqual([Object.keys(await bob.pushed()), problems()], [["1.ts"], ""]);
 });
 
 test("in a large audience only some pages are to request a segment, and each is sent it once", async (t) => {
-  const { audience, write } = await event(t);
+  const { audience, publish } = await event(t);
   const [ann, bob, ...others] = await audience(130);
-  write("1.ts");
+  publish("1.ts");
   for (const one of [ann, bob, ann]) await one.ask("1.ts");
   for (const one of [ann, bob, ...others])
     assert.deepEqual(
@@ -295,8 +272,9 @@ for (const hasOneKey of [true, false])
       [1, 2, 3].map((n) => liveViewer(t, second.url, { ...joining, n })),
     );
     for (const server of [first, second]) await waitForCluster(server, 2);
-    for (const name of ["0.ts", "1.ts"]) site.write(name);
+    site.publish("0.ts");
     await cem?.ask("0.ts");
+    site.publish("1.ts");
     for (const one of [ann, bob]) await one?.ask("1.ts");
     if (hasOneKey) await waitFor(async () => (await cem?.pushed())?.["1.ts"]);
     assert.equal(

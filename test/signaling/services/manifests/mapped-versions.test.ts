@@ -47,7 +47,7 @@ test("a live segment that reaches the folder late is waited for, and the folder 
 
 test("a copy that is shorter than the CDN's is listed once it is complete", async (t) => {
   const { ask, wait, write, clock } = await stage(t, hasAll);
-  write("0.ts", { bytes: segmentBytes("0.ts").subarray(0, 2000) });
+  write("0.ts", segmentBytes("0.ts").subarray(0, 2000));
   const asked = ask("0.ts");
   await wait(100);
   await waitFor(() => clock.nextInMs <= 50);
@@ -71,7 +71,7 @@ test("a mapping that has no file is blamed; a missing file of one that works is 
 
 test("an empty segment is left out, and nothing is blamed", async (t) => {
   const { ask, write, problems } = await stage(t);
-  write("0.ts", { bytes: Buffer.alloc(0) });
+  write("0.ts", Buffer.alloc(0));
   assert.deepEqual([await ask("0.ts"), problems()], [[], ""]);
 });
 
@@ -82,7 +82,7 @@ test("a HEAD response without a length is followed by a request for one byte", a
       : response.writeHead(206, { "content-range": "bytes 0-0/5000" }).end("x"),
   );
   write("0.ts");
-  write("1.ts", { bytes: segmentBytes("1.ts", 6000) });
+  write("1.ts", segmentBytes("1.ts", 6000));
   assert.deepEqual([await ask("0.ts"), await ask("1.ts")], [right("0.ts"), "502 origin-map-mismatch"]);
   assert.deepEqual(requests.slice(0, 2), ["HEAD 0.ts", "GET 0.ts"]);
 });
@@ -95,6 +95,34 @@ test("a segment that the CDN has stored compressed is not compared by its length
   write("0.ts");
   assert.equal(await ask("0.ts"), "502 content-encoded");
 });
+
+for (const live of [false, true])
+  test(`a slate that reaches beyond a ${live ? "live" : "VOD"} byte range admits to no part of the file`, async (t) => {
+    const slate = segmentBytes("slate", 4000);
+    const { write, base, service } = await stage(t, ({ search }, response, { headers }) => {
+      if (search === "?token=valid") return false;
+      const [first = 0, last = 3999] = headers.range?.match(/\d+/g)?.map(Number) ?? [];
+      response.writeHead(headers.range ? 206 : 200, {
+        "content-length": last + 1 - first,
+        "content-range": `bytes ${first}-${last}/4000`,
+      });
+      return response.end(slate.subarray(first, last + 1));
+    });
+    write("all.ts");
+    const statusOf = async (query: string) => {
+      const wanted = [{ url: `${base}all.ts${query}`, range: { offset: 0, sizeBytes: 3000 } }];
+      const readBody = async () => JSON.stringify({ viewer: "a", live, waiting: true, wanted, loaded: [] });
+      const request = {
+        method: "POST",
+        path: "/segments",
+        query: `playlist=${base}`,
+        headers: {},
+        address: "a",
+      };
+      return (await service.respond({ ...request, readBody }))?.status;
+    };
+    assert.deepEqual([await statusOf("?token=valid"), await statusOf("")], [200, 502]);
+  });
 
 test("a mapping's target may redirect within itself, and nowhere else", async (t) => {
   const inside = await serve(t, ({ url = "" }, response) => {

@@ -1,15 +1,17 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { seededRandom } from "@rivulet/sdk/protocol";
+import { isFull } from "#test/support/full.ts";
 import { sampleOf } from "#test/support/signaling/figures.ts";
 import { packager, rightHashes, segmentBytes } from "#test/support/signaling/live-stage.ts";
-import { cdn, titleStage } from "#test/support/signaling/title-stage.ts";
+import { cdn, hashOf, titleStage } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 const VIEWERS = 4;
 const SEGMENTS = 8;
-const SEEDS = 6;
+const SEEDS = isFull ? 12 : 3;
 const FAULTY = "203.0.113.9";
+const FAULTY_ADDRESSES = 8;
 
 /** Ordinary viewers play a live stream whose segments are written in place. Returns what they get for each. */
 async function play(
@@ -33,29 +35,43 @@ async function play(
   ];
   const random = seededRandom(seed ?? 0);
   const pick = <Item>(...items: Item[]) => items[random.below(items.length)] as Item;
+  const own = () => (isSigned ? pick("?token=faulty", "?token=forged") : "");
   const send = (names: string[], more = {}) =>
     post(
       names.map((name) => `/live/${name}`),
       {
-        address: FAULTY,
+        address: `faulty ${random.below(FAULTY_ADDRESSES)}`,
+        playlist: `/live/index.m3u8${own()}`,
         viewer: pick("0", "1", `x${random.below(1000)}`),
         live: random.next() < 0.5,
         ...more,
       },
     );
-  const own = () => (isSigned ? pick("?token=faulty", "?token=forged") : "");
+  const follow = { track: `${site.base}*.ts`, group: "video" };
   site.write("stuck.ts");
   const faults: ((n: number) => unknown)[] = [
     // Before it exists, while it grows, or when it is complete. A live one would be waited for.
-    (n) => send([`${n}.ts${own()}`], { live: false, loaded: report([`${n}.ts`], 0) }),
-    (n) => void send([`${n}.ts${own()}`], { live: true }),
+    async (n) => {
+      for (let k = 0; k < 6; k++)
+        await send([`${n}.ts${own()}`], { live: false, loaded: report([`${n}.ts`], 0) });
+    },
+    (n) => {
+      for (let k = 0; k < 6; k++) void send([`${n}.ts${own()}`], { live: true, follow });
+    },
+    (n) => {
+      // A playlist that never comes.
+      if (n === 0) return;
+      for (let k = 0; k < 20; k++)
+        void send([`${n}.ts`], { live: true, playlist: `/live/stuck.m3u8?k=${k}` });
+    },
     (n) =>
       send([`${n}.ts`], {
         live: false,
         check: { url: `${site.base}${Math.max(0, n - 1)}.ts`, root: "other" },
       }),
-    () => {
-      for (let k = 0; k < 200; k++)
+    (n) => {
+      // The service reserves slots for a playlist once it has read that.
+      for (let k = 0; k < (n > 0 ? 200 : 0); k++)
         void send([`stuck.ts?k=${random.next()}`], { loaded: report([], 20_000) });
     },
     (n) => {
@@ -96,15 +112,17 @@ async function play(
   for (let n = 0; n < SEGMENTS; n++) {
     const name = `${n}.ts`;
     await misbehave(n);
-    site.write(name, { bytes: segmentBytes(name).subarray(0, 2000), ageMs: 0 });
+    site.write(name, segmentBytes(name).subarray(0, 2000));
     await misbehave(n);
-    site.write(name, { ageMs: 0 });
+    site.publish(name);
     await misbehave(n);
     await post([], { viewer: "first", address: "first", live: true, loaded: report([name], 0) });
     for (let viewer = 0; viewer < VIEWERS; viewer++) {
-      const url = `/live/${name}${isSigned ? `?token=${viewer}` : ""}`;
+      const signature = isSigned ? `?token=${viewer}` : "";
       let listed: unknown;
-      void post([url], {
+      void post([`/live/${name}${signature}`], {
+        playlist: `/live/index.m3u8${signature}`,
+        follow,
         viewer: `${viewer}`,
         address: `${viewer}`,
         live: true,
@@ -123,7 +141,7 @@ async function play(
 
 for (const isMapped of [true, false])
   for (const isSigned of [false, true])
-    test(`viewers get the same lists beside a faulty client as without: ${isMapped ? "mapped" : "downloaded"}, ${isSigned ? "signed" : "plain"}`, async (t) => {
+    test(`viewers get the same lists beside a faulty client with many addresses as without: ${isMapped ? "mapped" : "downloaded"}, ${isSigned ? "signed" : "plain"}`, async (t) => {
       const calm = await play(t, { isMapped, isSigned });
       const right = Array.from({ length: SEGMENTS * VIEWERS }, (_, at) =>
         Object.values(rightHashes(`${Math.floor(at / VIEWERS)}.ts`)),
@@ -137,7 +155,7 @@ const saved = (url: string, peerBytes: number) => ({
   loaded: [{ folder: `${url}/`, files: [], originBytes: 0, peerBytes }],
 });
 
-test("one address's useless downloads pause hashing for that address alone", async (t) => {
+test("useless downloads pause hashing only for the addresses that have caused them", async (t) => {
   const origin = await cdn(t, ({ pathname }) => pathname.padEnd(1000));
   const { post } = await titleStage(t, [origin.url]);
   const askSecond = async (name: string, first: string, address: string) => {
@@ -145,17 +163,17 @@ test("one address's useless downloads pause hashing for that address alone", asy
     await post([], { viewer: "first", address: first, loaded });
     return Object.keys(await post([`/${name}`], { viewer: name, address })).length;
   };
-  for (let n = 0; n < 20; n++) await askSecond(`${n}.ts`, FAULTY, FAULTY);
-  assert.deepEqual([origin.downloads().length, await askSecond("20.ts", "a", "b")], [5, 1]);
+  for (let n = 0; n < 40; n++) await askSecond(`${n}.ts`, FAULTY, `faulty ${n % 4}`);
+  assert.deepEqual([origin.downloads().length, await askSecond("40.ts", "a", "b")], [4 * 2, 1]);
 });
 
-test("a segment that changes for one address's requests is unstable for that address alone", async (t) => {
+test("a segment that changes with each request is unstable only for the addresses that have named it", async (t) => {
   let version = 0;
   const origin = await cdn(t, ({ pathname }) => `${pathname} ${pathname === "/0.ts" ? version++ : ""}`);
   const { post, clock } = await titleStage(t, [origin.url]);
   const results = [];
-  for (let n = 0; n < 5; n++) {
-    results.push(await post(["/0.ts"], { address: FAULTY, ...saved(origin.url, 1e6) }));
+  for (let n = 0; n < 16; n++) {
+    results.push(await post(["/0.ts"], { address: `faulty ${n % 4}`, ...saved(origin.url, 1e6) }));
     clock.pass(500);
   }
   assert.deepEqual(
@@ -163,6 +181,22 @@ test("a segment that changes for one address's requests is unstable for that add
     ["502 resource-unstable", ["/1.ts"]],
   );
 });
+
+for (const live of [false, true])
+  test(`without a playlist, what any addresses found in a growing ${live ? "live" : "VOD"} segment is given to no other`, async (t) => {
+    let bytes = "half";
+    const origin = await cdn(t, ({ pathname }) => (pathname === "/0.ts" ? bytes : 404));
+    const { post, clock } = await titleStage(t, [origin.url]);
+    for (const address of ["a", "b", "c"])
+      await post(["/0.ts"], { address, live, ...saved(origin.url, 1e6) });
+    bytes = "whole";
+    assert.deepEqual(await post(["/0.ts"], { address: "d", live }), { "/0.ts": hashOf("whole") });
+    clock.pass(10_000);
+    await post(["/0.ts"], { address: "e", live });
+    const before = origin.downloads().length + origin.requests.filter(({ status }) => status === 304).length;
+    await post(["/0.ts"], { address: "f", live });
+    assert.equal(origin.requests.filter(({ url }) => url === "/0.ts").length, before, "it has settled");
+  });
 
 test("long queries count by their size, and the status page says that an address was refused", async (t) => {
   const origin = await cdn(t, () => 404);

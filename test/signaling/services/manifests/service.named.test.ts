@@ -45,7 +45,7 @@ test("hashing pauses for a title that saves nothing, says so once, and resumes a
   for (let n = 0; n < 20; n++) await postSecond(names(n, n + 1), { viewer: `${n}` });
   assert.equal(origin.downloads().length, 5);
   assert.equal(warnings.filter((line) => /paused.*--origin-map/.test(line)).length, 1);
-  const loaded = [{ folder: `${origin.url}/`, files: [], originBytes: 20_000, peerBytes: 0 }];
+  const loaded = [{ folder: `${origin.url}/`, files: [], originBytes: 200_000, peerBytes: 0 }];
   assert.deepEqual(Object.keys(await postSecond(names(20, 21), { loaded })), ["/20.ts"]);
 });
 
@@ -240,13 +240,14 @@ test("a token in the path is not logged, and a flood of one cause hides no other
 });
 
 test("S3's 403 for a live segment that is not there yet is no refused login", async (t) => {
-  const origin = await cdn(t, (url) => (url.pathname === "/0.ts" ? byPath(url) : 403));
+  const files: Record<string, string> = { "/index.m3u8": mediaPlaylist(["0.ts", "1.ts"]), "/0.ts": "bytes" };
+  const origin = await cdn(t, ({ pathname }) => files[pathname] ?? 403);
   const { post, warnings } = await titleStage(t, [origin.url]);
   const before = warnings.length;
   await post(["/0.ts"], { live: true, ...saved(origin.url, 1e6) });
   assert.deepEqual(
     [await post(["/1.ts"], { live: true }), origin.playlists(), warnings.length],
-    [{}, [], before],
+    [{}, ["/index.m3u8"], before],
   );
 });
 

@@ -1,38 +1,35 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { signatureExpiry, trackPlaceOf, withoutNumber } from "#signaling/services/manifests/track-names.ts";
+import { matches, renamed, signatureExpiry } from "#signaling/services/manifests/track-names.ts";
 
 const BASE = "https://cdn1.example/live/";
-const patternOf = (name: string, proposed?: string) =>
-  trackPlaceOf(BASE + name, proposed && BASE + proposed)?.pattern.replace(BASE, "");
 
-test("without a page's pattern, the file's last number advances unless another could", () => {
-  const names = [
-    "index12.ts",
-    "chunk-stream0-00100.m4s",
-    "7/9.ts?v=3",
-    "100_chan7.ts",
-    "seg_100_720.ts",
-    "init.mp4",
+test("a pattern's stars stand for whole numbers, and for a byte range", () => {
+  const fitting = (name: string, patterns: string[], range?: { offset: number; sizeBytes: number }) =>
+    patterns.filter((pattern) => matches(BASE + pattern, { name: BASE + name, range }));
+  const patterns = [
+    "seg-*-v1.ts",
+    "seg-*-v*.ts",
+    "seg-*-v2.ts",
+    "seg-4*-v1.ts",
+    "*-41-v1.ts",
+    "*",
+    "seg-*-v1.ts#*",
   ];
-  assert.deepEqual(
-    names.map((name) => patternOf(name)),
-    ["index*.ts", "chunk-stream0-*.m4s", "7/*.ts?v=3", undefined, undefined, undefined],
-  );
+  assert.deepEqual(fitting("seg-41-v1.ts", patterns), patterns.slice(0, 2));
+  assert.deepEqual(fitting("all.mp4", ["all.mp4", "all.mp4#*"], { offset: 7, sizeBytes: 9 }), ["all.mp4#*"]);
 });
 
-test("a page's pattern counts only if the segment has a number there", () => {
-  assert.equal(patternOf("seg-4-v1.ts", "seg-*-v1.ts"), "seg-*-v1.ts");
-  for (const proposed of ["seg-*-v2.ts", "*-4-v1.ts", "seg-4-v1.ts", "*"])
-    assert.equal(patternOf("seg-4-v1.ts", proposed), undefined);
-  assert.equal(trackPlaceOf(`${BASE}4.ts`, "https://cdn*.example/live/4.ts"), undefined);
-});
-
-test("a signature keeps its own numbers", () => {
-  assert.equal(
-    withoutNumber(new URL(`${BASE}12.ts?token=12`), { pattern: "", digits: "12" }),
-    `${BASE}*.ts?token=12`,
-  );
+test("another segment's URL keeps the numbers of the signature", () => {
+  const canonical = (url: string) => url.replace(/\/s-\w+|\?.*/g, "");
+  const next = (path: string, to: string) =>
+    renamed(new URL(BASE + path), { from: canonical(BASE + path), to: BASE + to, canonical })?.href.replace(
+      BASE,
+      "",
+    );
+  assert.equal(next("12.ts?token=12", "13.ts"), "13.ts?token=12");
+  assert.equal(next("s-77/seg12.7.m4s", "seg13.0.m4s"), "s-77/seg13.0.m4s");
+  assert.equal(next("12.ts?token=1", "advert.ts"), undefined);
 });
 
 test("the expiry of common signatures is read", () => {

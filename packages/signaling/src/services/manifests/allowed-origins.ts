@@ -1,32 +1,26 @@
-import { isBelowBase, MAX_PATH_LENGTH, normalizePath } from "@rivulet/sdk/content";
+import { findOrigin, isBelowBase, MAX_PATH_LENGTH, normalizePath } from "@rivulet/sdk/content";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
-import type { OriginMapping } from "../../config/origin-mapping.ts";
 import { type Failure, failed } from "./failure.ts";
-
-/** A public URL below a prefix of `--origin-map`. */
-export interface Mapped {
-  readonly mapping: OriginMapping;
-  /** Of its canonical form. */
-  readonly rest: string;
-}
+import type { Mapped, Mapping } from "./origin-map.ts";
+import { quoted } from "./quoting.ts";
 
 /** The operator's allowlist against SSRF. Nothing else is ever fetched. */
 export class AllowedOrigins {
-  readonly #origins: ReadonlySet<string>;
+  readonly #origins: readonly string[];
   /** The longest prefix first. */
-  readonly #mappings: readonly OriginMapping[];
+  readonly #mappings: readonly Mapping[];
   readonly #canonicalPrefixes: readonly string[];
   readonly #canonical: (url: string) => string;
   /** A request needs it several times, and a canonical form is costly. */
   readonly #mapped = new WeakMap<URL, Mapped | undefined>();
 
-  /** `origins`: as `URL.origin` writes them. `canonical`: see `canonicalizer`. */
+  /** `origins`: see `findOrigin`. `canonical`: see `canonicalizer`. */
   constructor(
     origins: readonly string[],
-    mappings: readonly OriginMapping[] = [],
+    mappings: readonly Mapping[] = [],
     canonical = (url: string) => url,
   ) {
-    this.#origins = new Set(origins);
+    this.#origins = origins;
     this.#mappings = [...mappings].sort((a, b) => b.prefix.length - a.prefix.length);
     this.#canonicalPrefixes = this.#mappings.map(({ prefix }) => canonical(prefix));
     this.#canonical = canonical;
@@ -34,7 +28,7 @@ export class AllowedOrigins {
 
   /** True where nothing is downloaded from a public origin. */
   get areAllMapped(): boolean {
-    return this.#origins.size === 0;
+    return this.#origins.length === 0;
   }
 
   /** The URL must not be changed afterwards. */
@@ -42,6 +36,14 @@ export class AllowedOrigins {
     if (this.#mappings.length === 0) return undefined;
     if (!this.#mapped.has(url)) this.#mapped.set(url, this.#findMapping(url));
     return this.#mapped.get(url);
+  }
+
+  /** What has slots of its own: a mapped folder, or an origin. The hosts below a wildcard count as one, since clients choose them. */
+  sourceOf(url: URL): string {
+    const mapping = this.mapped(url)?.mapping;
+    return mapping?.type === "folder"
+      ? mapping.prefix
+      : (findOrigin(this.#origins, url.origin) ?? url.origin);
   }
 
   /** Whether the operator has named this place in a mapping, on either side. It may then have a private address. */
@@ -59,7 +61,7 @@ export class AllowedOrigins {
     return mapping && { mapping, rest: name.slice(this.#canonicalPrefixes[at]?.length) };
   }
 
-  #targetOf(url: URL): OriginMapping | undefined {
+  #targetOf(url: URL): Mapping | undefined {
     if (mayLeaveFolder(url.pathname)) return undefined;
     return this.#mappings.find((one) => one.type === "url" && url.href.startsWith(one.url));
   }
@@ -86,7 +88,7 @@ export class AllowedOrigins {
   check(url: URL): AllowedUrl | Failure {
     if (url.username !== "" || url.password !== "")
       return failed("url-malformed", "A URL must not contain a user name or a password.");
-    if (this.#origins.has(url.origin) || this.mapped(url)) return { type: "allowed", url };
+    if (findOrigin(this.#origins, url.origin) || this.mapped(url)) return { type: "allowed", url };
     const hasOthers = this.#mappings.some(({ prefix }) => prefix.startsWith(`${url.origin}/`));
     return failed(
       "resource-origin-not-allowed",
@@ -109,13 +111,4 @@ interface AllowedUrl {
 export function listedPath({ pathname, search }: URL): string | undefined {
   const path = normalizePath(pathname.slice(1)) + search;
   return path.length <= MAX_PATH_LENGTH && isBelowBase(path) ? path : undefined;
-}
-
-const MAX_QUOTED_CHARACTERS = 200;
-
-/** Untrusted text for a message: on one line, and short. */
-export function quoted(text: string): string {
-  return JSON.stringify(
-    text.length > MAX_QUOTED_CHARACTERS ? `${text.slice(0, MAX_QUOTED_CHARACTERS)}…` : text,
-  );
 }

@@ -1,7 +1,6 @@
 import type { LimitScale } from "../../admission/rate-limits.ts";
 import type { TokenVerifier } from "../../admission/tokens.ts";
 import type { ManifestOptions } from "../../config/options.ts";
-import type { OriginMapping } from "../../config/origin-mapping.ts";
 import { AllowedOrigins } from "./allowed-origins.ts";
 import { Caches } from "./cache.ts";
 import type { Clock } from "./clock.ts";
@@ -11,10 +10,12 @@ import { DigestSource } from "./digest-source.ts";
 import { DigestStore, MIN_STORE_BYTES } from "./digest-store.ts";
 import { DownloadBudget } from "./download-budget.ts";
 import { FileManifests } from "./file-manifests.ts";
+import { LivePlaylists } from "./live-playlists.ts";
 import { LiveTracks, type PushedSegment } from "./live-tracks.ts";
 import { canonicalizer } from "./naming.ts";
 import { OriginClient } from "./origin-client.ts";
 import { OriginFetcher } from "./origin-fetcher.ts";
+import type { Mapping } from "./origin-map.ts";
 import { PlaylistDocuments } from "./playlist-documents.ts";
 import { PlaylistPositions } from "./playlist-positions.ts";
 import { PlaylistReader } from "./playlists.ts";
@@ -26,9 +27,9 @@ import { StreamManifests } from "./streams.ts";
 import { Tickets } from "./tickets.ts";
 
 export interface AssemblyParts {
-  /** Origins whose resources may be fetched, as `URL.origin` writes them. */
+  /** Origins whose resources may be fetched; see `findOrigin`. */
   readonly origins: readonly string[];
-  readonly mappings: readonly OriginMapping[];
+  readonly mappings: readonly Mapping[];
   readonly options: ManifestOptions;
   /** For the hashes of segments, unless the option `manifestStore` names one. */
   readonly storeFolder?: string | undefined;
@@ -41,7 +42,7 @@ export interface AssemblyParts {
   readonly credentials?: Credentials;
   /** For the option `manifestRequireToken`. */
   readonly tokens?: TokenVerifier;
-  readonly push?: (segment: PushedSegment) => void;
+  readonly push?: (segment: PushedSegment) => boolean;
 }
 
 export type Assembly = ReturnType<typeof assemble>;
@@ -60,7 +61,7 @@ export function assemble(given: AssemblyParts) {
       : undefined;
   const problems = new Problems(warn, clock, canonical);
   const client = new OriginClient({ options, origins, resolve, credentials: given.credentials });
-  const fetcher = new OriginFetcher({ client, clock, options, scaleOf });
+  const fetcher = new OriginFetcher({ client, origins, clock, options, scaleOf });
   const parts = { ...given, canonical, origins, problems, fetcher, store, caches: new Caches() };
   const ofManifests = options.manifestCacheBytes / 4;
   // The last sixteenth is for sessions.
@@ -68,13 +69,21 @@ export function assemble(given: AssemblyParts) {
   const source = new DigestSource(parts);
   const digests = new DigestCache({ ...parts, source, cacheBytes: 2 * ofManifests + 5 * ofSegments });
   const tickets = new Tickets(given.signer);
-  const liveTracks = new LiveTracks({ ...parts, digests, tickets, cacheBytes: 3 * ofSegments });
-  const budget = new DownloadBudget({ ...parts, cacheBytes: 3 * ofSegments });
-  const documents = new PlaylistDocuments({ ...parts, cacheBytes: 3 * ofSegments });
+  const budget = new DownloadBudget({ ...parts, cacheBytes: 2 * ofSegments });
+  const documents = new PlaylistDocuments({ ...parts, cacheBytes: 2 * ofSegments });
   const reader = new PlaylistReader({ ...parts, documents });
+  const playlists = new LivePlaylists({ ...parts, reader, cacheBytes: ofSegments });
+  const liveTracks = new LiveTracks({
+    ...parts,
+    digests,
+    budget,
+    playlists,
+    tickets,
+    cacheBytes: 4 * ofSegments,
+  });
   const positions = new PlaylistPositions({ ...parts, reader, cacheBytes: ofSegments });
   const files = new FileManifests({ ...parts, digests, cacheBytes: ofManifests });
   const streams = new StreamManifests({ ...parts, reader, digests, files, budget, cacheBytes: ofManifests });
-  const lists = new SegmentLists({ ...parts, reader, digests, liveTracks, budget, positions });
-  return { ...parts, client, digests, tickets, budget, documents, reader, files, streams, lists };
+  const lists = new SegmentLists({ ...parts, reader, digests, playlists, liveTracks, budget, positions });
+  return { ...parts, client, digests, tickets, budget, documents, reader, liveTracks, files, streams, lists };
 }

@@ -14,6 +14,8 @@ export interface Caller {
   readonly expiresAt?: number | undefined;
   /** Counts one fetch; a failure when the address has caused too many. */
   readonly charge: () => Failure | undefined;
+  /** Likewise for a playlist that may be made up, and takes long to parse. */
+  readonly chargePlaylist?: () => Failure | undefined;
 }
 
 const MAX_COOKIES = 16;

@@ -1,7 +1,7 @@
 import { promisify } from "node:util";
 import { brotliDecompress, gunzip, inflate } from "node:zlib";
-import { quoted } from "./allowed-origins.ts";
 import { type Failure, failed } from "./failure.ts";
+import { quoted } from "./quoting.ts";
 
 const DECODERS = new Map<string, (bytes: Buffer, options: { maxOutputLength: number }) => Promise<Buffer>>([
   ["gzip", promisify(gunzip)],

@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
+import { findOrigin } from "@rivulet/sdk/content";
 import type { SignalingServer } from "../../api.ts";
 import { type OriginCredentials, readOriginCredentials } from "../../config/origin-credentials.ts";
 import { servedOrigins } from "../../config/origin-mapping.ts";
@@ -30,7 +31,7 @@ export class Credentials implements Service {
   }
 
   get(origin: string): Readonly<Record<string, string>> | undefined {
-    return this.#byOrigin.get(origin);
+    return this.#byOrigin.get(findOrigin([...this.#byOrigin.keys()], origin) ?? "");
   }
 
   metrics(): string[] {

@@ -1,15 +1,17 @@
-import { withoutPlayerParameters } from "@rivulet/sdk/content";
+import { unsigned, withoutPlayerParameters } from "@rivulet/sdk/content";
 import { minute, second } from "@rivulet/sdk/protocol";
 import { type ByteCache, keyFor } from "./cache.ts";
+import type { Caller } from "./caller.ts";
 import type { CachingParts } from "./common-parts.ts";
 import type { DigestSource, Lookup, Terms, Wanted } from "./digest-source.ts";
 import type { DigestStore } from "./digest-store.ts";
 import { type Failure, failed, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "./failure.ts";
 import { MappedVersions } from "./mapped-versions.ts";
 import { OriginHabits } from "./origin-habits.ts";
+import type { Mapped } from "./origin-map.ts";
 import { OriginVersions } from "./origin-versions.ts";
 import { type Digested, isSameDigest, memoryOf } from "./piece-digest.ts";
-import { withoutQuery } from "./problems.ts";
+import { withoutQuery } from "./quoting.ts";
 import { MAX_JOINS, SharedWork, Waiters } from "./shared-work.ts";
 import { idOf, type Version, type VersionParts } from "./versions.ts";
 
@@ -17,6 +19,8 @@ import { idOf, type Version, type VersionParts } from "./versions.ts";
 export const RECHECK_MS = second / 2;
 /** Each attempt makes such an origin begin to send the whole file. */
 const RANGE_RETRY_MS = 5 * minute;
+/** A file that has had the same bytes for this long is not being written. */
+const SETTLED_MS = 10 * second;
 
 /** What the cache knows of one viewer's URL. */
 export interface Found {
@@ -24,30 +28,27 @@ export interface Found {
   readonly outcome: Digested;
   /** When the origin last accepted the URL. */
   readonly acceptedAtMs: number;
-  /** By the file or the origin, in ms since the epoch. NaN if neither says. */
-  readonly modifiedAt: number;
   /** The same for URLs that are known to get the same bytes. Undefined where each viewer's have to be checked. */
   readonly variant: string | undefined;
 }
 
-/**
- * A client chooses when it names a segment, so what the origin said then may be about an unfinished or missing one. That holds
- * for the client's own address, until a second address has led to the same result.
- */
-interface Finding {
-  readonly onlyFor: string | undefined;
-}
+/** The variant of all URLs whose bytes come from an origin map. */
+export const MAPPED = "mapped";
 
 /** The origin has said that one viewer's request gets this version. */
-interface Confirmation extends Finding {
+interface Confirmation {
   readonly version: Version;
+  /** A client chooses when it names a segment, which may be unfinished then. So that holds only for its address, until it has settled. */
+  readonly onlyFor: string | undefined;
+  /** Since when the URL has had these bytes. */
+  readonly sinceMs: number;
   /** Later than `acceptedAtMs` during an outage. */
   readonly atMs: number;
   readonly acceptedAtMs: number;
   readonly changes: number;
 }
 
-interface Refusal extends Finding {
+interface Refusal {
   readonly failure: Failure;
   readonly untilMs: number;
 }
@@ -98,8 +99,18 @@ export class DigestCache {
 
   /** Whether it was hashed for anybody, or is being hashed. */
   has(wanted: Wanted): boolean {
-    const id = idOf(wanted);
-    return this.#parts.versions.has(id) || this.#origin.isDownloading(id);
+    const ids = [false, true].map((isFinished) => idOf({ ...wanted, isFinished }));
+    return ids.some((id) => this.#parts.versions.has(id) || this.#origin.isDownloading(id));
+  }
+
+  /** The same for a viewer's URLs of one track, if they have the same signature. */
+  credentialOf({ url, name }: Wanted, caller: Caller): string {
+    return this.#habits.credentialOf(url, name, caller).key;
+  }
+
+  /** Whether the origin has served any viewer a segment of its folder in the last minute. */
+  isServed({ name }: Wanted): boolean {
+    return this.#parts.clock.now() - this.#habits.folderOf(name).servedAtMs < minute;
   }
 
   /** Whether `digestOf` would cause a fetch of its own now. */
@@ -115,18 +126,9 @@ export class DigestCache {
     const found = result && "type" in result ? (this.#lastKnown(lookup, result) ?? result) : result;
     if (!found || "type" in found) return found;
     const { version, acceptedAtMs } = found;
-    const { mapped, folder, credential } = lookup;
-    return {
-      type: "found",
-      outcome: version.outcome,
-      acceptedAtMs,
-      modifiedAt: version.modifiedAt ?? Date.parse(version.validators.lastModified ?? ""),
-      variant: mapped
-        ? "mapped"
-        : folder.varies || !version.credential
-          ? undefined
-          : `${this.#salt} ${credential.variant}`,
-    };
+    const { mapped, credential } = lookup;
+    const variant = mapped ? MAPPED : version.credential && `${this.#salt} ${credential.variant}`;
+    return { type: "found", outcome: version.outcome, acceptedAtMs, variant };
   }
 
   /** As `find`. */
@@ -145,7 +147,8 @@ export class DigestCache {
 
   /** Forgets that a URL was refused, after the caller's session has changed. */
   retry(wanted: Wanted, terms: Terms): void {
-    this.#refusals.delete(this.#lookUp(wanted, terms).key);
+    const lookup = this.#lookUp(wanted, terms);
+    this.#refusals.delete(refusalKey(lookup.key, lookup));
   }
 
   #lookUp(wanted: Wanted, terms: Terms): Lookup {
@@ -153,29 +156,36 @@ export class DigestCache {
     const { site, session } = terms.caller;
     const via = keyFor(withoutPlayerParameters(url.href), range?.offset, range?.sizeBytes);
     const id = idOf(wanted);
+    const mapped = this.#parts.origins.mapped(url);
+    const isPresigned = mapped !== undefined && this.#isPresigned(url, mapped);
     return {
       ...wanted,
       ...terms,
+      ...(isPresigned && { mayDownload: undefined, onBytes: undefined }),
       id,
       via,
-      key: keyFor(id, via, site, session?.key || undefined),
+      key: keyFor(id, via, site, session?.key || undefined, terms.track),
       fileKey: keyFor(wanted.kind === "file", range === undefined, url.href, site, session?.key || undefined),
-      mapped: this.#parts.origins.mapped(url),
+      mapped: isPresigned ? undefined : mapped,
       waiters: new Waiters(terms.caller.address),
       sinceMs: this.#parts.clock.now(),
-      folder: this.#habits.folderOf(name),
+      folder: this.#habits.folderOf(name, wanted.isFinished),
       credential: this.#habits.credentialOf(url, name, terms.caller),
     };
+  }
+
+  /** A prefix that is mapped to itself may serve only signed URLs, as a private bucket does. It is downloaded by the viewer's, for free. */
+  #isPresigned({ href }: URL, { mapping }: Mapped): boolean {
+    const isItself = mapping.type === "url" && mapping.url === mapping.prefix && !mapping.sign;
+    return isItself && !this.#parts.options.manifestRequireToken && unsigned(href) !== href;
   }
 
   async #resultOf(lookup: Lookup): Promise<Confirmation | Failure | undefined> {
     const { key, waiters, mapped, isDoubted, maxAgeMs } = lookup;
     for (let joins = 0; ; joins++) {
       const fresh = isDoubted ? undefined : this.#fresh(lookup, maxAgeMs);
-      if (
-        fresh &&
-        (!mapped || !isInFolder(lookup) || (await this.#mapped.isCurrent(mapped, fresh.version)))
-      ) {
+      const mayGrow = mapped && isInFolder(lookup) && !lookup.isFinished;
+      if (fresh && (!mayGrow || (await this.#mapped.isCurrent(mapped, fresh.version)))) {
         this.#hits++;
         return fresh;
       }
@@ -200,9 +210,11 @@ export class DigestCache {
    * For an outage, and only for this very request: a CDN may refuse a viewer with a status that looks like one. If the version is
    * no longer right, viewers notice and take the origin's bytes.
    */
-  #lastKnown({ key, kind, folder }: Lookup, failure: Failure): Confirmation | undefined {
+  #lastKnown(lookup: Lookup, failure: Failure): Confirmation | undefined {
+    const { key, kind, folder } = lookup;
     const last = isOriginOutage(failure) ? this.#confirmed.get(key) : undefined;
-    if (!last || (kind !== "file" && last.changes !== folder.changes)) return undefined;
+    if (!last || !holdsFor(last, lookup) || (kind !== "file" && last.changes !== folder.changes))
+      return undefined;
     const renewed = { ...last, atMs: this.#parts.clock.now() };
     this.#confirmed.set(key, renewed);
     return renewed;
@@ -223,21 +235,19 @@ export class DigestCache {
     version.changes = folder.changes;
     const atMs = this.#parts.clock.now();
     const isSame = last && isSameDigest(last.version.outcome, version.outcome);
+    const sinceMs = Math.min(version.hashedAtMs, isSame ? last.sinceMs : atMs);
     // A file in a folder is looked at for each request.
-    const onlyFor = isInFolder(lookup) ? undefined : scopeOf(lookup, isSame ? last : undefined);
-    const confirmation = { version, atMs, acceptedAtMs: atMs, changes: folder.changes, onlyFor };
+    const isSure = !lookup.isNamed || lookup.isFinished || isInFolder(lookup) || atMs - sinceMs >= SETTLED_MS;
+    const onlyFor = isSure ? undefined : caller.address;
+    const confirmation = { version, atMs, acceptedAtMs: atMs, sinceMs, changes: folder.changes, onlyFor };
+    this.#habits.folderOf(name).servedAtMs = atMs;
     this.#confirmed.set(key, confirmation);
     return confirmation;
   }
 
   #failureOf(lookup: Lookup): Failure | undefined {
-    const refusals = [lookup.key, lookup.fileKey].map((key) => this.#refusalAt(key));
-    return refusals.find((one) => one && holdsFor(one, lookup))?.failure;
-  }
-
-  #refusalAt(key: string): Refusal | undefined {
-    const refusal = this.#refusals.get(key);
-    return refusal && this.#parts.clock.now() < refusal.untilMs ? refusal : undefined;
+    const refusals = [lookup.key, lookup.fileKey].map((key) => this.#refusals.get(refusalKey(key, lookup)));
+    return refusals.find((one) => one && this.#parts.clock.now() < one.untilMs)?.failure;
   }
 
   #fail(lookup: Lookup, given: Failure): Failure {
@@ -253,14 +263,8 @@ export class DigestCache {
     // A live playlist often reaches a CDN before its segment, and a growing file may lack only its last range.
     const retryMs = code === "range-unsupported" ? RANGE_RETRY_MS : kind === "live" ? RECHECK_MS : RETRY_MS;
     const at = retryAfterMs !== undefined || code === "range-unsupported" ? fileKey : key;
-    // However many addresses name a segment too early, it is there a moment later.
-    const isLasting = isOutage(failure) || code === "range-unsupported";
-    const onlyFor = scopeOf(lookup, isLasting ? this.#refusalAt(at) : undefined);
-    this.#refusals.set(at, {
-      failure,
-      untilMs: this.#parts.clock.now() + (retryAfterMs ?? retryMs),
-      onlyFor,
-    });
+    const untilMs = this.#parts.clock.now() + (retryAfterMs ?? retryMs);
+    this.#refusals.set(refusalKey(at, lookup), { failure, untilMs });
     return failure;
   }
 
@@ -275,13 +279,13 @@ function isInFolder({ mapped }: Lookup): boolean {
   return mapped?.mapping.type === "folder";
 }
 
-function holdsFor({ onlyFor }: Finding, { caller }: Lookup): boolean {
+function holdsFor({ onlyFor }: Confirmation, { caller }: Lookup): boolean {
   return onlyFor === undefined || onlyFor === caller.address;
 }
 
-/** `Finding.onlyFor` of this lookup's result. `earlier`: one with the same result. */
-function scopeOf({ isNamed, caller }: Lookup, earlier: Finding | undefined): string | undefined {
-  return !isNamed || (earlier && earlier.onlyFor !== caller.address) ? undefined : caller.address;
+/** A client can name a segment too early, or with a range that fails. That holds back only its own address. */
+function refusalKey(key: string, { isNamed, caller }: Lookup): string {
+  return isNamed ? `${key} ${caller.address}` : key;
 }
 
 function notThereYet(name: string): Failure {

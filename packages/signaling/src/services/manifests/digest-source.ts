@@ -1,16 +1,16 @@
-import type { Mapped } from "./allowed-origins.ts";
 import type { Caller } from "./caller.ts";
 import type { CommonParts } from "./common-parts.ts";
 import { MAX_SHORT_TEXT_BYTES, notMedia, privateName, tooShort } from "./disclosure.ts";
 import { type Failure, failed, isMissing, isOutage } from "./failure.ts";
+import type { MappedFolder } from "./mapped-folder.ts";
 import { folderOf } from "./naming.ts";
 import type { OriginRequest, OriginResponse } from "./origin-client.ts";
 import type { Turn } from "./origin-fetcher.ts";
-import { hashFile } from "./origin-folder.ts";
 import { accept, type Credential, type Folder } from "./origin-habits.ts";
+import { type Mapped, targetRequest } from "./origin-map.ts";
 import { type Hashed, PieceDigest } from "./piece-digest.ts";
 import type { Section } from "./presentation.ts";
-import { withoutQuery } from "./problems.ts";
+import { withoutQuery } from "./quoting.ts";
 import { contradicts, hasValidator, type ResponseHead, strongValidators, tagOf } from "./response-head.ts";
 import { objection, objectionToBytes } from "./segment-rules.ts";
 import type { Waiters } from "./shared-work.ts";
@@ -21,6 +21,8 @@ export interface Wanted extends Section {
   readonly name: string;
   /** `file`: the owner has named it, so it may have any type and headers. The others are segments. */
   readonly kind: "file" | "vod" | "live";
+  /** A live playlist has named it, so it is complete. */
+  readonly isFinished?: boolean;
 }
 
 export interface Terms extends Pick<Turn, "isUrgent" | "onBytes"> {
@@ -29,6 +31,8 @@ export interface Terms extends Pick<Turn, "isUrgent" | "onBytes"> {
   readonly maxAgeMs: number;
   /** A client has chosen the URL, not a playlist. The segment may be unfinished, or not there yet. */
   readonly isNamed?: boolean;
+  /** The track whose playlist has named it too. That says nothing for other tracks, since a site's users may upload playlists. */
+  readonly track?: string;
   /** It is for a manifest. All of those share one lane, and leave slots for players. */
   readonly isBulk?: boolean;
   /** By default it may. A mapped URL needs no download. */
@@ -58,6 +62,8 @@ export interface Lookup extends Wanted, Terms {
 /** `isElsewhere`: it was redirected to a file of another name. */
 type Download = Hashed & { readonly type: "hashed" | "unchanged"; readonly isElsewhere: boolean };
 
+const BUCKET_ADVICE = " Check the path in the bucket, AWS_REGION, and that the key has s3:GetObject.";
+
 /** The reads of the digest cache: from the origin, and from the targets of `--origin-map`. Nothing rejects. */
 export class DigestSource {
   readonly #parts: CommonParts;
@@ -75,35 +81,24 @@ export class DigestSource {
 
   /** Downloads and hashes it, unless the origin confirms `expected`. */
   async hash(lookup: Lookup, expected: Hashed | undefined): Promise<Download | Failure> {
-    const found = await this.#hash(lookup, lookup.url, expected);
+    const found = await this.#hash(lookup, { url: lookup.url }, expected);
     if (found.type !== "failed") accept(lookup.credential, lookup.name, this.#parts.clock.now());
     return found;
   }
 
   /** Hashes it where its public URL is mapped to. That costs the origin nothing. */
-  async readMapped(lookup: Lookup, expected: Hashed | undefined): Promise<Hashed | Failure> {
-    const { fetcher, options } = this.#parts;
-    const { url, range, kind } = lookup;
-    const { mapping, rest = "" } = lookup.mapped ?? {};
+  async readMapped(lookup: Lookup, { mapping, rest }: Mapped, expected?: Hashed): Promise<Hashed | Failure> {
+    const { kind } = lookup;
     const free = { ...lookup, onBytes: undefined };
-    if (mapping?.type === "folder") {
-      const read = {
-        folder: mapping.path,
-        rest,
-        range,
-        maxBytes: options.manifestMaxResourceBytes,
-        inspect: (pieces: PieceDigest) => this.#objection(lookup, pieces),
-      };
-      return fetcher.run(url, { ...turnOf(free), isLocal: true }, (onBytes) =>
-        hashFile({ ...read, onBytes }),
-      );
-    }
-    const found = await this.#hash(free, new URL(mapping?.url + rest), expected);
-    if (found.type !== "failed") return { outcome: found.outcome, validators: found.validators };
+    if (mapping.type === "folder") return this.#hashFile(free, mapping.folder, rest);
+    const found = await this.#hash(free, targetRequest(mapping, rest), expected);
+    if (found.type !== "failed")
+      return { outcome: found.outcome, validators: found.validators, fileBytes: found.fileBytes };
     if (found.code === "resource-withheld") return found;
     // The message would tell any client the internal address.
     const why = found.status ? `HTTP ${found.status}` : found.code;
-    const message = `${withoutQuery(lookup.name)} cannot be read from its target in --origin-map (${why}).`;
+    const advice = mapping.sign && found.status ? BUCKET_ADVICE : "";
+    const message = `${withoutQuery(lookup.name)} cannot be read from its target in --origin-map (${why}).${advice}`;
     if (kind === "live" && isMissing(found)) return failed("resource-missing", message);
     return failed(isOutage(found) || kind === "file" ? found.code : "origin-map-mismatch", message);
   }
@@ -142,7 +137,35 @@ export class DigestSource {
     return response.head;
   }
 
-  async #hash(lookup: Lookup, url: URL, expected: Hashed | undefined): Promise<Download | Failure> {
+  #hashFile(lookup: Lookup, folder: MappedFolder, rest: string): Promise<Hashed | Failure> {
+    const { fetcher, options } = this.#parts;
+    return fetcher.run(lookup.url, { ...turnOf(lookup), isLocal: true }, async (count) => {
+      let pieces = new PieceDigest(0);
+      const receive = (sizeBytes: number) => {
+        pieces = new PieceDigest(sizeBytes);
+        count(sizeBytes);
+        return (chunk: Uint8Array) => pieces.write(chunk);
+      };
+      const maxBytes = options.manifestMaxResourceBytes;
+      const file = await folder.read(rest, { range: lookup.range, maxBytes, receive });
+      if ("type" in file) return file;
+      return (
+        this.#objection(lookup, pieces) ?? {
+          outcome: { type: "digested", digest: await pieces.finish(), mediaType: undefined },
+          validators: { etag: file.tag, lastModified: undefined },
+          fileBytes: file.sizeBytes,
+          modifiedAt: file.modifiedAt,
+        }
+      );
+    });
+  }
+
+  async #hash(
+    lookup: Lookup,
+    target: Pick<OriginRequest, "url" | "sign">,
+    expected: Hashed | undefined,
+  ): Promise<Download | Failure> {
+    const { url } = target;
     const { range, kind, name } = lookup;
     const validators = hasValidator(expected?.validators) ? expected?.validators : undefined;
     let pieces = new PieceDigest(undefined);
@@ -150,7 +173,7 @@ export class DigestSource {
       pieces = new PieceDigest(head.sizeBytes ?? range?.sizeBytes);
       return (chunk: Uint8Array) => pieces.write(chunk);
     };
-    const response = await this.#get(lookup, { url, range, validators, receive });
+    const response = await this.#get(lookup, { ...target, range, validators, receive });
     if (response.type === "failed") return response;
     const { head } = response;
     const isElsewhere = isOtherFile(response.url, url);
@@ -159,7 +182,9 @@ export class DigestSource {
       const isBare = tagOf(validators) === undefined && head.validators.lastModified === undefined;
       const told = isBare ? await this.#get(lookup, { url, probe: "HEAD" }) : response;
       const isOther = told.type !== "failed" && contradicts(validators, told.head.validators);
-      return isOther ? this.#hash(lookup, url, undefined) : { ...expected, type: "unchanged", isElsewhere };
+      return isOther
+        ? this.#hash(lookup, target, undefined)
+        : { ...expected, type: "unchanged", isElsewhere };
     }
     const digest = await pieces.finish();
     if (kind === "live" && digest.sizeBytes < (range?.sizeBytes ?? 0))
@@ -169,7 +194,7 @@ export class DigestSource {
     // By its type, a short file may turn out to be a playlist.
     if (refusal) return { ...refusal, mediaType: head.mediaType };
     const kept = lookup.isNamed ? strongValidators(head) : head.validators;
-    return { type: "hashed", outcome, validators: kept, isElsewhere };
+    return { type: "hashed", outcome, validators: kept, fileBytes: head.fileBytes, isElsewhere };
   }
 
   #objection(lookup: Lookup, { start, sizeBytes }: PieceDigest): Failure | undefined {
@@ -184,8 +209,10 @@ export class DigestSource {
   }
 
   /** Whether the service may read more there than the public. */
-  #isPrivileged({ url, mapped }: Lookup): boolean {
-    return mapped !== undefined || this.#parts.credentials?.get(url.origin) !== undefined;
+  #isPrivileged({ url }: Lookup): boolean {
+    return (
+      this.#parts.origins.mapped(url) !== undefined || this.#parts.credentials?.get(url.origin) !== undefined
+    );
   }
 
   #get(lookup: Lookup, request: Omit<OriginRequest, "maxBytes">): Promise<OriginResponse> {
@@ -202,12 +229,13 @@ function isOtherFile(one: URL, other: URL): boolean {
   return one.pathname.split("/").at(-1) !== other.pathname.split("/").at(-1);
 }
 
-function turnOf({ caller, waiters, name, isBulk, isUrgent, onBytes }: Lookup): Turn {
+function turnOf({ caller, waiters, name, isBulk, isUrgent, track, onBytes }: Lookup): Turn {
   return {
     caller,
     addresses: waiters.addresses,
     lane: isBulk ? "manifests" : folderOf(name),
     isUrgent,
+    isReserved: track !== undefined,
     onBytes,
   };
 }

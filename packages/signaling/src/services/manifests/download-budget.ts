@@ -1,18 +1,19 @@
 import { type LoadedFolder, MIB, placeOf, type SegmentQuery } from "@rivulet/sdk/content";
 import { minute } from "@rivulet/sdk/protocol";
 import { FetchAllowance, type LimitScale } from "../../admission/rate-limits.ts";
-import { CountMap } from "../../maps.ts";
-import { quoted } from "./allowed-origins.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
 import type { CachingParts } from "./common-parts.ts";
 import type { Wanted } from "./digest-source.ts";
+import { quoted } from "./quoting.ts";
 
 /**
  * What hashing may cost beyond what it has saved. The segments cover viewers' checks, savings that are not reported yet, and a
  * few late downloads. The share of what viewers have played lets a paused title try again.
  */
 const MAX_LOSS_SEGMENTS = 5;
-const MAX_LOSS_SHARE = 0.05;
+const MAX_LOSS_SHARE = 0.005;
+/** What each address may lose in a folder that is paused: a check and one segment. So no client can pause a title for others. */
+const TRIAL_SEGMENTS = 2;
 /** After this long without a request, the viewers of an account have left. */
 const IDLE_MS = 10 * minute;
 /** For this long a viewer of a live track counts as still playing it. */
@@ -23,9 +24,8 @@ const MAX_REPORTED_BYTES = 4 * 1024 * MIB;
 const REPORTED_BYTES = { perSecond: 625e6, burst: 300 * 625e6 };
 /** So that one address cannot push the segments of others out of memory while they matter. */
 const NAMED_FILES = { perSecond: 100, burst: 4096 };
-const MAX_SUSPECTS = 16;
 
-/** The bytes of one folder of segments, or of one viewer. */
+/** The bytes of one folder of segments, of one address in a folder, or of one viewer. */
 class Account {
   fetchedBytes = 0;
   savedBytes = 0;
@@ -34,48 +34,35 @@ class Account {
   /** Until then it has a viewer who does not say what it has: a page that uses GET, or a seeder. */
   silentUntilMs = Number.NEGATIVE_INFINITY;
   usedAtMs: number;
-  /** By address: what it had downloaded at a loss, and for no other address. */
-  #own: CountMap | undefined;
 
   constructor(nowMs: number) {
     this.usedAtMs = nowMs;
   }
 
   /** It can afford a download that may turn out useless. */
-  hasProfit(address: string): boolean {
-    return -this.#lossFor(address) > this.largestBytes;
+  get hasProfit(): boolean {
+    return this.savedBytes - this.fetchedBytes > this.largestBytes;
   }
 
-  isOverdrawn(address: string): boolean {
-    const limit = MAX_LOSS_SEGMENTS * this.largestBytes + MAX_LOSS_SHARE * this.playedBytes;
-    return this.#lossFor(address) + this.largestBytes > limit;
-  }
-
-  /** A part of `fetchedBytes` was for this address alone. */
-  blame(address: string, bytes: number): void {
-    if (this.hasProfit(address)) return;
-    this.#own ??= new CountMap();
-    if (this.#own.has(address) || this.#own.size < MAX_SUSPECTS) this.#own.add(address, bytes);
-  }
-
-  /** Without that of the worst other address, so that one client cannot pause a title for all. */
-  #lossFor(address: string): number {
-    let excusedBytes = 0;
-    for (const [other, bytes] of this.#own ?? [])
-      if (other !== address) excusedBytes = Math.max(excusedBytes, bytes);
-    return this.fetchedBytes - this.savedBytes - excusedBytes;
+  /** Whether a further download would exceed a loss of so many segments. */
+  isOverdrawn(segments: number): boolean {
+    const limit = segments * this.largestBytes + MAX_LOSS_SHARE * this.playedBytes;
+    return this.fetchedBytes - this.savedBytes + this.largestBytes > limit;
   }
 }
 
 interface Naming {
   /** Undefined once a second viewer has named it. */
   readonly viewer: string | undefined;
-  /** Likewise. */
-  readonly address: string | undefined;
   readonly atMs: number;
 }
 
-export type Viewer = Pick<SegmentQuery, "viewer" | "title"> & { readonly address: string };
+interface Viewer extends Pick<SegmentQuery, "viewer" | "title"> {
+  readonly address: string;
+  /** Its canonical URL. */
+  readonly playlist: string;
+}
+
 type Segment = Pick<Wanted, "name" | "range">;
 
 /**
@@ -108,7 +95,7 @@ export class DownloadBudget {
     this.totals.savedBytes += peerBytes;
     // Nothing is downloaded, so nothing has to pay.
     if (this.#parts.origins.areAllMapped) return;
-    for (const account of [this.#accountOf(folder), this.#viewerAccountOf(by)]) {
+    for (const account of this.#accountsOf(by, folder)) {
       account.savedBytes += peerBytes;
       account.playedBytes += bytes;
     }
@@ -136,39 +123,38 @@ export class DownloadBudget {
   /** `isAwaited`: the viewer's player waits for it, and a peer could send it. */
   shouldDownload(by: Viewer, segment: Segment, isAwaited: boolean): boolean {
     const account = this.#accountOf(placeOf(segment.name).folder);
-    if (account.hasProfit(by.address)) return true;
-    const named = this.#namingOf(by, segment);
-    const hasOther = (named && named.viewer !== by.viewer) || this.#parts.clock.now() < account.silentUntilMs;
+    if (account.hasProfit) return true;
+    const { folder, file } = placeOf(segment.name, segment.range?.offset);
+    const named = placesOf(by, folder).map((place) => this.#named.get(keyFor(place, file)));
+    const hasOther =
+      named.some((one) => one && one.viewer !== by.viewer) || this.#parts.clock.now() < account.silentUntilMs;
     return isAwaited && hasOther && this.isWithinLimit(by, segment);
   }
 
   /** False while hashing has lost too much. */
   isWithinLimit(by: Viewer, { name }: Segment): boolean {
     const { folder } = placeOf(name);
-    const account = this.#accountOf(folder);
-    if (account.hasProfit(by.address)) return true;
-    const isOverdrawn = account.isOverdrawn(by.address);
-    if (isOverdrawn)
+    const [all, own, viewer] = this.#accountsOf(by, folder);
+    if (all.hasProfit) return true;
+    const isPaused = all.isOverdrawn(MAX_LOSS_SEGMENTS) && own.isOverdrawn(TRIAL_SEGMENTS);
+    if (isPaused)
       this.#parts.problems.report(
         `loss ${folder}`,
         `hashing ${quoted(folder)} costs the origin more than peers save, so it is paused. ` +
           "With --origin-map hashing costs nothing; the status page says why viewers load from the origin.",
       );
     // Some packagers have a folder for each segment.
-    return !isOverdrawn && !this.#viewerAccountOf(by).isOverdrawn(by.address);
+    return !isPaused && !viewer.isOverdrawn(MAX_LOSS_SEGMENTS);
   }
 
   /** Returns the function that counts the bytes of one download for a viewer. */
   counter(by: Viewer, segment: Segment): (bytes: number) => void {
     let sizeBytes = 0;
-    let accounts: readonly [folder: Account, viewer: Account] | undefined;
-    let isOwn = false;
+    let accounts: readonly Account[] | undefined;
     return (bytes) => {
-      if (!accounts) isOwn = (this.#namingOf(by, segment) ?? by).address === by.address;
-      accounts ??= [this.#accountOf(placeOf(segment.name).folder), this.#viewerAccountOf(by)];
+      accounts ??= this.#accountsOf(by, placeOf(segment.name).folder);
       sizeBytes += bytes;
       this.totals.fetchedBytes += bytes;
-      if (isOwn) accounts[0].blame(by.address, bytes);
       for (const account of accounts) {
         account.fetchedBytes += bytes;
         account.largestBytes = Math.max(account.largestBytes, sizeBytes);
@@ -176,31 +162,24 @@ export class DownloadBudget {
     };
   }
 
-  #namingOf({ title }: Viewer, { name, range }: Segment): Naming | undefined {
-    const { folder, file } = placeOf(name, range?.offset);
-    return this.#named.get(keyFor(keyFor(title ?? folder), file));
-  }
-
   #name(by: Viewer | undefined, folder: string, files: readonly string[]): void {
     const atMs = this.#parts.clock.now();
     if (files.length === 0 || (by && !this.#namedFiles.take(by.address, files.length, atMs))) return;
-    for (const place of new Set([folder, by?.title ?? folder].map((name) => keyFor(name))))
+    for (const place of placesOf(by, folder))
       for (const file of files) {
         const key = keyFor(place, file);
         const known = this.#named.get(key);
         const last = known && atMs - known.atMs < IDLE_MS ? known : by;
-        const viewer = last?.viewer === by?.viewer ? by?.viewer : undefined;
-        this.#named.set(key, {
-          viewer,
-          address: last?.address === by?.address ? by?.address : undefined,
-          atMs,
-        });
+        this.#named.set(key, { viewer: last?.viewer === by?.viewer ? by?.viewer : undefined, atMs });
       }
   }
 
-  /** A viewer's id is known to its peers, and proves nothing. */
-  #viewerAccountOf({ viewer, address }: Viewer): Account {
-    return this.#accountOf(`${address} ${viewer}`, "viewer");
+  #accountsOf(by: Viewer, folder: string): readonly [folder: Account, address: Account, viewer: Account] {
+    return [
+      this.#accountOf(folder),
+      this.#accountOf(folder, by.address),
+      this.#accountOf(viewerKey(by), "viewer"),
+    ];
   }
 
   #accountOf(name: string, kind = "folder"): Account {
@@ -212,4 +191,18 @@ export class DownloadBudget {
     if (account !== known) this.#accounts.set(key, account);
     return account;
   }
+}
+
+/** A viewer's id is known to its peers, and proves nothing. */
+export function viewerKey({ viewer, address }: Viewer): string {
+  return `${address} ${viewer}`;
+}
+
+/**
+ * Where viewers may have the same file: in one folder, and in any folder of a title that the page has named. Otherwise also in a
+ * folder of the same name on another of the playlist's CDNs.
+ */
+function placesOf(by: Viewer | undefined, folder: string): string[] {
+  const name = folder.split("/").slice(3, -1).at(-1);
+  return [keyFor(folder), ...(by ? [by.title ? keyFor(by.title) : keyFor(by.playlist, name)] : [])];
 }

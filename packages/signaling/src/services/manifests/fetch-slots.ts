@@ -118,20 +118,21 @@ export class FetchSlots {
   }
 }
 
-/** Slots for each origin, so that a slow host holds up no other. The allowlist bounds their number. */
+/** Slots for each source, so that a slow host or folder holds up no other. The allowlist bounds their number. */
 export class OriginSlots {
   readonly #limits: ConstructorParameters<typeof FetchSlots>[0];
-  readonly #byOrigin = new Map<string, FetchSlots>();
+  readonly #bySource = new Map<string, FetchSlots>();
 
   constructor(limits: ConstructorParameters<typeof FetchSlots>[0]) {
     this.#limits = limits;
   }
 
   get all(): FetchSlots[] {
-    return [...this.#byOrigin.values()];
+    return [...this.#bySource.values()];
   }
 
-  of({ origin }: URL): FetchSlots {
-    return ensure(this.#byOrigin, origin, () => new FetchSlots(this.#limits));
+  /** `source`: see `AllowedOrigins.sourceOf`. `isReserved`: see `Turn`. */
+  of(source: string, isReserved = false): FetchSlots {
+    return ensure(this.#bySource, `${isReserved} ${source}`, () => new FetchSlots(this.#limits));
   }
 }

@@ -13,14 +13,17 @@ import type { Entry, ProcessId } from "../../ports.ts";
 import type { Client, Service } from "../../service.ts";
 import type { PushedSegment } from "./live-tracks.ts";
 import type { Problems } from "./problems.ts";
-import type { Tickets } from "./tickets.ts";
+import { isWithinReach, type Ticket, type Tickets } from "./tickets.ts";
 
 /** Video and audio of the 16 streams that a page plays at most. */
 const MAX_SLOTS = 32;
 /** What one connection is sent at most, however many tracks it follows. */
 const MESSAGES = { perSecond: 16, burst: 64 };
-/** So many of a track's addresses request a segment that they lack. Only the first few do: the others have it by then. */
-const REQUESTERS = 128;
+/**
+ * So many of a track's addresses request a segment that they lack. Of whole segments only the first few do: the others have it by
+ * then. All need an LL-HLS part at the same moment, so short ones get fewer.
+ */
+const REQUESTERS = { most: 128, least: 16, perSecond: 64 };
 /** Messages in one turn of the event loop. Node reads only 32 STUN requests in a turn, and accepts one connection. */
 const MESSAGES_PER_TURN = 64;
 /** A busy server has few turns, so it sends more in each to be done in this time. */
@@ -38,13 +41,14 @@ interface Follower {
   readonly connection: ConnectionId;
   readonly address: string;
   readonly rate: TokenBucket;
-  readonly slots: Map<string, { readonly track: string; readonly expiresAt: number }>;
+  readonly slots: Map<string, Ticket>;
 }
 
 interface Track {
-  /** Known with its first list. */
-  pattern: string | undefined;
-  readonly byAddress: Map<string, Set<Follower>>;
+  /** Its last message. */
+  last?: Pick<Push, "pattern" | "position"> & { readonly oneIn: number; readonly text: WireText };
+  /** Each with its latest ticket. */
+  readonly byAddress: Map<string, Map<Follower, Ticket>>;
   readonly sent: Set<string>;
 }
 
@@ -88,35 +92,54 @@ export class Followers implements Service {
       slots.get(replaced)?.track === track && replaced === slot ? [] : this.#end(follower, replaced);
     slots.set(slot, ticket);
     ensure(this.#ending, Math.ceil(ticket.expiresAt / second), () => new Set()).add(follower);
-    const { byAddress } = ensure(this.#tracks, track, () => ({
-      pattern: undefined,
-      byAddress: new Map(),
-      sent: new Set<string>(),
-    }));
-    ensure(byAddress, address, () => new Set()).add(follower);
-    return farewell;
+    const { byAddress, last } = ensure(
+      this.#tracks,
+      track,
+      (): Track => ({
+        byAddress: new Map(),
+        sent: new Set<string>(),
+      }),
+    );
+    const followers = ensure(byAddress, address, () => new Map());
+    // Until its first list, a page requests each segment. In a crowd that joins, that is a third of all requests.
+    const isNewInCrowd = !followers.has(follower) && last !== undefined && last.oneIn > 1;
+    followers.set(follower, ticket);
+    if (!isNewInCrowd || !isWithinReach(ticket, last.position)) return farewell;
+    return [...farewell, { type: "send", to: connection, text: last.text }];
   }
 
-  /** For a segment that this process has hashed. */
-  push({ seal, ...about }: PushedSegment): void {
-    const { cluster, runner } = this.#parts;
-    if (!this.#tracks.has(about.track) && cluster.others() === 0) return;
+  /** For a segment that this process has hashed. True if followers here wait for the next one. */
+  push({ seal, ...about }: PushedSegment): boolean {
+    const { cluster, runner, problems } = this.#parts;
+    if (!this.#tracks.has(about.track) && cluster.others() === 0) return false;
     const { bytes, signature } = seal();
-    // Pages would refuse the message, which also has the URL and escapes the list's quotes.
-    if (bytes.length > MAX_SIGNAL_MESSAGE_BYTES / 3) return;
     const push = { ...about, list: Buffer.from(bytes).toString(), signature };
+    // Pages would refuse the message.
+    if (Buffer.byteLength(JSON.stringify(push)) > MAX_SIGNAL_MESSAGE_BYTES) {
+      problems.unpushed(about.pattern, "A segment is so large that its hashes do not fit into a message.");
+      return false;
+    }
     cluster.broadcast({ kind: "segments", ...push });
     runner?.turn();
     this.#deliver(push);
+    return (this.#tracks.get(about.track)?.last?.oneIn ?? 1) > 1;
   }
 
+  /** A process of 0.4.0 sends neither `position` nor `durationMs`, and sets `onlyFor` where the segment may be unfinished. */
   carried(
     _home: ProcessId,
-    { kind, track, pattern, onlyFor, list, signature }: Entry,
+    { kind, track, pattern, position, durationMs, onlyFor, list, signature }: Entry,
   ): Outgoing[] | undefined {
     if (kind !== "segments") return undefined;
-    if (isText(track) && isText(pattern) && isText(list) && isText(signature))
-      this.#deliver({ track, pattern, list, signature, onlyFor: isText(onlyFor) ? onlyFor : undefined });
+    if (isText(track) && isText(pattern) && isText(list) && isText(signature) && !isText(onlyFor))
+      this.#deliver({
+        track,
+        pattern,
+        list,
+        signature,
+        position: Number(position) || 0,
+        durationMs: Number(durationMs) || 0,
+      });
     return [];
   }
 
@@ -143,24 +166,20 @@ export class Followers implements Service {
     return [metric("rivulet_manifest_pushed_lists_total", "Segment lists sent by WebSocket.", this.#sent)];
   }
 
-  #deliver({ track: id, pattern, onlyFor, list, signature }: Push): void {
+  #deliver({ track: id, pattern, position, durationMs, list, signature }: Push): void {
     const track = this.#tracks.get(id);
-    const key = `${signature} ${onlyFor}`;
-    if (!track || track.sent.has(key) || track.sent.has(`${signature} undefined`)) return;
+    if (!track || track.sent.has(signature)) return;
     const { byAddress, sent } = track;
-    track.pattern = pattern;
-    if (sent.add(key).size > REMEMBERED_LISTS) sent.delete([...sent][0] ?? "");
-    const oneIn = Math.ceil(byAddress.size / REQUESTERS);
+    if (sent.add(signature).size > REMEMBERED_LISTS) sent.delete([...sent][0] ?? "");
+    const { most, least, perSecond } = REQUESTERS;
+    const requesters = Math.max(least, Math.min(most, (perSecond * durationMs) / second || most));
+    const oneIn = Math.ceil(byAddress.size / requesters);
     const text = wireText(encodeServerMessage({ type: "segments", track: pattern, oneIn, list, signature }));
+    track.last = { pattern, position, oneIn, text };
     const recipients: Follower[] = [];
-    if (onlyFor !== undefined) recipients.push(...(byAddress.get(onlyFor) ?? []));
-    else {
-      const served = [...sent].flatMap((one) =>
-        one.startsWith(signature) ? one.slice(signature.length + 1) : [],
-      );
-      for (const [address, followers] of byAddress)
-        if (!served.includes(address)) recipients.push(...followers);
-    }
+    for (const followers of byAddress.values())
+      for (const [follower, ticket] of followers)
+        if (isWithinReach(ticket, position)) recipients.push(follower);
     this.#fanOut(text, recipients);
   }
 
@@ -188,12 +207,12 @@ export class Followers implements Service {
     const track = this.#tracks.get(id);
     slots.delete(slot);
     if (!track || [...slots.values()].some((other) => other.track === id)) return [];
-    const { byAddress, pattern } = track;
+    const { byAddress, last } = track;
     byAddress.get(address)?.delete(follower);
     if (byAddress.get(address)?.size === 0) byAddress.delete(address);
     if (byAddress.size === 0) this.#tracks.delete(id);
-    return pattern
-      ? send(connection, { type: "segments", track: pattern, oneIn: 1, list: "", signature: "" })
+    return last
+      ? send(connection, { type: "segments", track: last.pattern, oneIn: 1, list: "", signature: "" })
       : [];
   }
 }

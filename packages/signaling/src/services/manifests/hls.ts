@@ -1,5 +1,11 @@
-import { type HlsSection, type HlsSegment, readHlsPlaylist, type Variables } from "@rivulet/sdk/content";
-import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
+import {
+  type HlsPart,
+  type HlsSection,
+  type HlsSegment,
+  readHlsPlaylist,
+  type Variables,
+} from "@rivulet/sdk/content";
+import type { AllowedOrigins } from "./allowed-origins.ts";
 import { type Failure, failed } from "./failure.ts";
 import {
   byPriority,
@@ -15,8 +21,12 @@ import {
   type TrackKind,
   type TrackReading,
 } from "./presentation.ts";
+import { quoted } from "./quoting.ts";
 
 type Attributes = Readonly<Record<string, string>>;
+
+/** The newest of a playlist. It should have those of only three segments. */
+const MAX_PARTS = 256;
 
 /** Undefined if the document is not an HLS playlist. */
 export function openHls(document: PlaylistDocument, parts: ReaderParts): Presentation | Failure | undefined {
@@ -105,12 +115,14 @@ function readMediaPlaylist(
   const { track, origins, variables } = context;
   const maps: HlsSection[] = [];
   const written: { readonly segment: HlsSegment; readonly map: number }[] = [];
+  const listedParts: HlsPart[] = [];
   const playlist = readHlsPlaylist(
     text,
     { url: foundAt, ...(variables && { variables }) },
     {
       init: (section) => maps.push(section),
       segment: (segment) => written.push({ segment, map: maps.length - 1 }),
+      part: (part) => listedParts.push(part),
       playlist() {},
     },
   );
@@ -138,12 +150,16 @@ function readMediaPlaylist(
   );
   const segments = lazySegments(kept.length, (index) => {
     const { segment, map } = kept[index] as (typeof kept)[number];
-    const { uri, range, durationMs } = segment;
+    const { uri, range, durationMs, sequence } = segment;
     const url = new URL(uri.replace(/#.*/, ""), foundAt);
-    return { url, range, durationMs, init: initOfMap[map] };
+    return { url, range, durationMs, position: sequence, init: initOfMap[map] };
+  });
+  const parts = listedParts.slice(-MAX_PARTS).flatMap(({ uri, range, durationMs, sequence }) => {
+    const url = listable(uri);
+    return url ? { url, range, durationMs, position: sequence, init: initOfMap.at(-1) } : [];
   });
   const { isEnded, isVod } = playlist;
-  return { track, isEnded, isVod, inits: [...inits.values()], segments };
+  return { track, isEnded, isVod, inits: [...inits.values()], segments, parts };
 }
 
 function withoutQuery({ origin, pathname }: URL): string {

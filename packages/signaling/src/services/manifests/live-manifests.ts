@@ -295,5 +295,5 @@ function countOf(streams: readonly LiveStream[]): number {
 }
 
 function asLive({ url, name }: Segment): Wanted {
-  return { url, name, kind: "live" };
+  return { url, name, kind: "live", isFinished: true };
 }

@@ -1,46 +1,47 @@
-import { formatSegmentList } from "@rivulet/sdk/content";
-import { minute } from "@rivulet/sdk/protocol";
-import { FetchAllowance, type LimitScale, TokenBucket } from "../../admission/rate-limits.ts";
+import { formatSegmentList, withoutSession } from "@rivulet/sdk/content";
+import { minute, second } from "@rivulet/sdk/protocol";
+import { FetchAllowance, type LimitScale } from "../../admission/rate-limits.ts";
 import { ensure } from "../../maps.ts";
+import { Audience, type Result } from "./audience.ts";
 import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Caller } from "./caller.ts";
+import { within } from "./clock.ts";
 import type { CachingParts } from "./common-parts.ts";
-import type { DigestCache, Found } from "./digest-cache.ts";
+import { type DigestCache, type Found, MAPPED, RECHECK_MS } from "./digest-cache.ts";
 import type { Terms, Wanted } from "./digest-source.ts";
+import type { DownloadBudget } from "./download-budget.ts";
 import { type Failure, isOfOrigin } from "./failure.ts";
+import type { Entry } from "./live-edge.ts";
+import type { LivePlaylists, Watching } from "./live-playlists.ts";
 import { type Digested, isSameDigest } from "./piece-digest.ts";
+import { Polling } from "./polling.ts";
+import { exclusion } from "./segment-rules.ts";
 import type { SealedManifest } from "./signer.ts";
-import type { Tickets } from "./tickets.ts";
-import { signatureExpiry, type TrackPlace, trackPlaceOf, withoutNumber } from "./track-names.ts";
+import { isWithinReach, type Tickets } from "./tickets.ts";
+import { matches, renamed, signatureExpiry } from "./track-names.ts";
 
+/** A segment admits to its track while the later ones play for no longer than this. */
+const NEWEST_MS = 30 * second;
 /** How long the origin's consent to one segment holds for the next ones. */
 const ADMISSION_MS = 2 * minute;
 /** A ticket ends at random between these times after that consent, so that those who joined together do not return together. */
-const TICKET_MS = { least: 3 * minute, most: 5 * minute };
-/** A segment that was written earlier is not live, whatever a client says. */
-const LIVE_MS = 2 * minute;
-/** A segment that was written later may be unfinished. */
-const SETTLE_MS = 150;
-/** What a track may send to all its followers. */
-const PUSHES = { perSecond: 4, burst: 8 };
-/** Addresses that request a new segment by their own URLs at a time, until two agree. */
-const MAX_TRIALS = 3;
-/** The admissions and segments that one address may add, so that it cannot push those of others out of memory. */
-const ENTRIES = { perSecond: 20, burst: 1000 };
+const TICKET_MS = { least: 3 * minute, most: 5 * minute - NEWEST_MS };
+/** How long an admitted viewer waits for another's request to the origin, before it causes its own. */
+const TRIAL_MS = second / 4;
+/** The admissions that one address may add, so that it cannot push those of others out of memory. */
+const ADMISSIONS = { perSecond: 20, burst: 1000 };
 
 /** A new segment of a live track, for those who follow it. */
-export interface PushedSegment {
-  /** The same for all viewers who get the same bytes by one pattern. */
+export interface PushedSegment extends Pick<Entry, "position" | "durationMs"> {
+  /** The same for the viewers of one `Audience` who have one pattern. */
   readonly track: string;
   readonly pattern: string;
-  /** Set while only this address has requested the segment. It may have done so too early. */
-  readonly onlyFor: string | undefined;
   readonly seal: () => Pick<SealedManifest, "bytes" | "signature">;
 }
 
-/** The origin has served a viewer a live segment of a track. */
-export interface Admission {
-  readonly track: string;
+/** The origin has served a viewer one of a track's newest segments. */
+interface Admission extends Pick<Entry, "position" | "reach"> {
+  readonly audience: string;
   /** On the service's clock. */
   readonly acceptedAtMs: number;
   /** That of the viewer's signature, in ms since the epoch. */
@@ -48,188 +49,242 @@ export interface Admission {
 }
 
 /** One request's segments of a live stream. */
-export interface Viewing {
+export interface Viewing extends Watching {
   /** See `FollowedTrack.track`. */
   readonly pattern: string | undefined;
+  /** By a segment that has this pattern. */
   admission?: Admission | undefined;
-}
-
-/** What the origin sees of a viewer. */
-type Request = Pick<Wanted, "url"> & Pick<Caller, "site" | "session">;
-
-/** What one address has got by its own URL. */
-interface Result {
-  readonly outcome: Digested;
-  readonly request: Request;
-  isPushed?: boolean;
-}
-
-interface Segment {
-  /** By address, as `trials`. */
-  readonly results: Map<string, Result>;
-  readonly trials: Map<string, Promise<Digested | Failure | undefined>>;
-  /** Two addresses have got this. Its request then stands for all admitted viewers. */
-  agreed?: Result | undefined;
 }
 
 interface LiveTracksParts extends CachingParts {
   readonly digests: DigestCache;
+  readonly budget: DownloadBudget;
+  readonly playlists: LivePlaylists;
   readonly tickets: Tickets;
   readonly scaleOf?: LimitScale;
-  readonly push?: ((segment: PushedSegment) => void) | undefined;
+  /** Returns true if followers wait for such lists instead of requesting them. */
+  readonly push?: ((segment: PushedSegment) => boolean) | undefined;
 }
 
+/** A lookup of what the playlist has named. */
+interface Confirmed {
+  readonly entry: Entry;
+  readonly wanted: Wanted;
+  readonly terms: Terms;
+  readonly viewing: Viewing;
+}
+
+type Outcome = Digested | Failure | undefined;
+
 /**
- * Lets a live audience share its requests to the origin. A viewer who is served one current segment is admitted to the track.
- * Once two addresses have got the same bytes for a further segment, all admitted viewers get its hashes, which are signed once.
- *
- * A client chooses its track's pattern. That discloses nothing: a track has only the segments that the origin has served to
- * a viewer who named the same pattern.
+ * Lets a live audience share its requests to the origin. A viewer who is served one of a track's newest segments is admitted to it.
+ * Each further segment that the playlist names is requested by one viewer's URL, and all admitted viewers get its hashes.
  */
 export class LiveTracks {
   readonly #parts: LiveTracksParts;
-  /** By pattern and signature. */
+  /** By track and signature. */
   readonly #admissions: ByteCache<Admission>;
-  /** By track and number. */
-  readonly #segments: ByteCache<Segment>;
-  readonly #pushes: ByteCache<TokenBucket>;
-  readonly #entries: FetchAllowance;
+  /** Wrapped, because the cache measures only new values. */
+  readonly #audiences: ByteCache<{ readonly audience: Audience }>;
+  /** By audience and entry. */
+  readonly #trials = new Map<string, Promise<Outcome>>();
+  readonly #added: FetchAllowance;
+  readonly #polling: Polling;
 
   constructor(parts: LiveTracksParts) {
     const { create } = parts.caches;
     this.#parts = parts;
-    this.#admissions = create((3 * parts.cacheBytes) / 4, () => 0);
-    // Hashes and URLs, about.
-    this.#segments = create((3 * parts.cacheBytes) / 16, () => 4096);
-    this.#pushes = create(parts.cacheBytes / 16, () => 0);
-    this.#entries = new FetchAllowance(ENTRIES, parts.scaleOf);
+    this.#admissions = create(parts.cacheBytes / 2, () => 0);
+    this.#audiences = create(parts.cacheBytes / 2, ({ audience }) => audience.sizeBytes);
+    this.#added = new FetchAllowance(ADMISSIONS, parts.scaleOf);
+    this.#polling = new Polling(parts.clock);
   }
 
   /** As `DigestCache.digestOf`. It notes the viewer's admission in `viewing`. */
-  async digestOf(wanted: Wanted, terms: Terms, viewing: Viewing): Promise<Digested | Failure | undefined> {
-    const { digests, canonical, clock } = this.#parts;
-    const { url, range } = wanted;
-    const { site, session, address } = terms.caller;
-    // With its session id, which may select the stream.
-    const place = range ? undefined : trackPlaceOf(canonical(url.href), viewing.pattern);
-    if (!place) return digests.digestOf(wanted, terms);
-    const key = keyFor(place.pattern, withoutNumber(url, place), site, session?.key || undefined);
-    const known = this.#admissions.get(key);
-    const isValid = known && clock.now() - known.acceptedAtMs < ADMISSION_MS && Date.now() < known.expiresAt;
-    const segment = isValid ? this.#segmentOf(known, place, address) : undefined;
-    const tryOwn = async () => {
-      const found = await digests.find(wanted, terms);
-      if (found?.type !== "found") return found;
-      const admission = admissionBy(found, place, url);
-      if (!admission) return found.outcome;
-      viewing.admission = admission;
-      if (known || this.#entries.take(address, 1, clock.now())) this.#admissions.set(key, admission);
-      const own = this.#segmentOf(admission, place, address);
-      if (own) noteResult(own, address, { outcome: found.outcome, request: { url, site, session } });
-      if (own) this.#push(own, found, { ...admission, ...place, address });
-      return found.outcome;
-    };
-    if (!known || !segment) return tryOwn();
-    for (let waits = 0; waits <= MAX_TRIALS; waits++) {
-      const found = await this.#borrow(segment, wanted, terms);
-      if (found) {
-        viewing.admission = known;
-        this.#push(segment, found, { ...known, ...place, address });
-        return found.outcome;
-      }
-      const { trials } = segment;
-      if (!trials.has(address) && trials.size < MAX_TRIALS) return shared(trials, address, tryOwn);
-      await (trials.get(address) ?? Promise.race(trials.values()));
-    }
-    return tryOwn();
+  async digestOf(wanted: Wanted, terms: Terms, viewing: Viewing): Promise<Outcome> {
+    const { digests, playlists } = this.#parts;
+    const confirm = (entry: Entry) =>
+      this.#ofEntry({
+        entry,
+        viewing,
+        wanted: { ...wanted, isFinished: true },
+        terms: { ...terms, track: entry.track },
+      });
+    const entry = terms.isUrgent ? await playlists.find(wanted, viewing) : playlists.known(wanted, viewing);
+    if (entry) return confirm(entry);
+    const found = await digests.digestOf(wanted, terms);
+    // The origin may have held the request until the segment was complete, as it does for a preload hint.
+    const mayBeListed = found?.type === "digested" && terms.isUrgent && viewing.pattern !== undefined;
+    const late = mayBeListed && (await playlists.find(wanted, viewing));
+    return (late && (await confirm(late))) || found;
   }
 
-  /** `slot`: see `Ticket`. */
-  ticketFor({ track, acceptedAtMs, expiresAt }: Admission, slot: string, caller: Caller): string {
+  /** Undefined unless the request has admitted its viewer. `slot`: see `Ticket`. */
+  ticketFor({ admission, pattern, caller }: Viewing, slot: string): string | undefined {
+    if (!admission) return undefined;
     const { tickets, clock } = this.#parts;
+    const { audience, position, reach, acceptedAtMs, expiresAt } = admission;
     const { least, most } = TICKET_MS;
     const leftMs = acceptedAtMs + least + Math.random() * (most - least) - clock.now();
     return tickets.write({
-      track,
+      track: keyFor(audience, pattern),
       slot,
+      position,
+      reach,
       expiresAt: Math.min(Date.now() + leftMs, expiresAt, caller.expiresAt ?? expiresAt),
     });
   }
 
-  /** Looks the segment up by the request that stands for this viewer's. Undefined unless there is one, and it gets what it got. */
-  async #borrow(segment: Segment, wanted: Wanted, terms: Terms): Promise<Found | undefined> {
-    const { caller } = terms;
-    const lent = segment.agreed ?? segment.results.get(caller.address);
-    if (!lent) return undefined;
-    const { url, ...seen } = lent.request;
-    const found = await this.#parts.digests.find(
+  stop(): void {
+    this.#polling.stop();
+  }
+
+  async #ofEntry(lookup: Confirmed): Promise<Outcome> {
+    const { digests, clock } = this.#parts;
+    const { entry, wanted, terms } = lookup;
+    const key = keyFor(entry.track, digests.credentialOf(wanted, terms.caller));
+    const admission = this.#admissions.get(key);
+    const isAdmitted =
+      admission &&
+      clock.now() - admission.acceptedAtMs < ADMISSION_MS &&
+      Date.now() < admission.expiresAt &&
+      isWithinReach(admission, entry.position);
+    const own = () => this.#byOwnUrl(lookup, key);
+    if (!isAdmitted || terms.isDoubted) return own();
+    const trial = `${admission.audience} ${entry.key}`;
+    const running = this.#trials.get(trial);
+    if (running) await within(clock, TRIAL_MS, running);
+    const isLent = this.#audiences.get(admission.audience)?.audience.resultOf(entry) !== undefined;
+    if (isLent) return (await this.#borrow(lookup, admission)) ?? own();
+    return running ? own() : shared(this.#trials, trial, own);
+  }
+
+  /** Looks the entry up by the request that stands for this viewer's. Undefined unless that gets what it got. */
+  async #borrow(lookup: Confirmed, admission: Admission): Promise<Digested | undefined> {
+    const { digests, clock } = this.#parts;
+    const { entry, wanted, terms } = lookup;
+    const audience = this.#audiences.get(admission.audience)?.audience;
+    const result = audience?.resultOf(entry);
+    if (!audience || !result || audience.varies(clock.now())) return undefined;
+    const { url, ...seen } = result.request;
+    const found = await digests.digestOf(
       { ...wanted, url },
-      { ...terms, caller: { ...caller, ...seen } },
+      { ...terms, caller: { ...terms.caller, ...seen } },
     );
-    if (
-      found?.type === "found" &&
-      found.variant !== undefined &&
-      isLive(found) &&
-      isSameDigest(found.outcome, lent.outcome)
-    )
+    if (found?.type === "digested" && isSameDigest(found, result.outcome)) {
+      this.#serve(lookup, admission, result);
       return found;
+    }
     // Its signature has expired, or the segment has changed. The limits of this viewer's address say nothing of that.
-    if (!found || (found.type === "failed" && !isOfOrigin(found))) return undefined;
-    if (segment.agreed === lent) segment.agreed = undefined;
-    for (const [address, { request }] of segment.results)
-      if (request === lent.request) segment.results.delete(address);
+    if (found && (found.type === "digested" || isOfOrigin(found))) audience.drop(result);
     return undefined;
   }
 
-  #segmentOf({ track }: Admission, { digits }: TrackPlace, address: string): Segment | undefined {
-    const key = `${track} ${digits}`;
-    if (!this.#segments.has(key) && !this.#entries.take(address, 1, this.#parts.clock.now()))
-      return undefined;
-    return ensure(this.#segments, key, () => ({ results: new Map(), trials: new Map() }));
+  /** `key`: that of the viewer's admission. */
+  async #byOwnUrl(lookup: Confirmed, key: string): Promise<Outcome> {
+    const { digests, clock } = this.#parts;
+    const { entry, wanted, terms } = lookup;
+    const found = await digests.find(wanted, terms);
+    if (found?.type !== "found") return found;
+    const { outcome, variant, acceptedAtMs } = found;
+    if (variant === undefined || entry.behindMs > NEWEST_MS) return outcome;
+    const id = keyFor(entry.track, variant);
+    const result = await this.#resultOf(lookup, found, id);
+    if (!result) {
+      this.#admissions.delete(key);
+      return outcome;
+    }
+    const { position, reach } = entry;
+    const admission = { audience: id, position, reach, acceptedAtMs, expiresAt: signatureExpiry(wanted.url) };
+    if (this.#admissions.has(key) || this.#added.take(terms.caller.address, 1, clock.now()))
+      this.#admissions.set(key, admission);
+    this.#serve(lookup, admission, result);
+    return outcome;
   }
 
-  /** To the followers at an address that has got the hashes, and to all once two addresses agree. */
-  #push(
-    { agreed, results }: Segment,
-    { modifiedAt }: Found,
-    by: TrackPlace & { track: string; address: string },
-  ): void {
-    const { signer, clock, push } = this.#parts;
-    const { track, pattern, digits, address } = by;
-    const result = agreed ?? results.get(address);
-    if (!result || result.isPushed || result.outcome.digest.sizeBytes === 0) return;
-    if (Math.abs(Date.now() - modifiedAt) < SETTLE_MS) return;
-    if (agreed && !ensure(this.#pushes, track, () => new TokenBucket(PUSHES)).take(clock.now())) return;
-    result.isPushed = true;
-    const { mediaType, digest } = result.outcome;
-    const segments = [{ url: pattern.replace("*", digits), mediaType, ...digest }];
+  /** Makes what a viewer has got the result of its audience. Undefined if the others would not get those bytes. */
+  async #resultOf(lookup: Confirmed, { outcome, variant }: Found, id: string): Promise<Result | undefined> {
+    const { clock, problems } = this.#parts;
+    const { entry, wanted, terms } = lookup;
+    const { audience } = ensure(this.#audiences, id, () => ({ audience: new Audience() }));
+    const equal = () => {
+      const known = audience.resultOf(entry);
+      return known && isSameDigest(known.outcome, outcome) ? known : undefined;
+    };
+    if (audience.varies(clock.now())) return undefined;
+    if (variant !== MAPPED && !equal()) {
+      const reference = audience.referenceFor(entry, clock.now());
+      const isStillServed = reference && (await this.#isStillServed(lookup, reference, outcome));
+      if (isStillServed && audience.resultOf(entry) && !equal()) {
+        audience.varied(clock.now());
+        problems.varies(wanted.name);
+      }
+      if (!equal() && (isStillServed === false || audience.resultOf(entry))) return undefined;
+    }
+    const known = equal();
+    if (known) return known;
+    const { site, session } = terms.caller;
+    const request = { url: wanted.url, site, session };
+    const result = { entry, outcome, request, atMs: clock.now(), pushed: new Set<string>() };
+    audience.add(result);
+    this.#audiences.set(id, { audience });
+    return result;
+  }
+
+  /**
+   * Whether the viewer's signature gets the audience's bytes for an earlier segment, even now. Some CDNs respond to an expired one
+   * with a slate under any URL, which must not be taken for the new segment.
+   */
+  async #isStillServed(
+    { entry, wanted, terms }: Confirmed,
+    reference: Result,
+    outcome: Digested,
+  ): Promise<boolean> {
+    const { digests, canonical } = this.#parts;
+    const url = renamed(wanted.url, { from: entry.name, to: reference.entry.name, canonical });
+    if (!url || isSameDigest(outcome, reference.outcome)) return false;
+    const earlier = {
+      ...wanted,
+      url,
+      range: reference.entry.range,
+      name: withoutSession(reference.entry.name),
+    };
+    const found = await digests.digestOf(earlier, { ...terms, maxAgeMs: 0, isDoubted: false });
+    return found?.type === "digested" && isSameDigest(found, reference.outcome);
+  }
+
+  /** An admitted viewer gets its audience's result. So do all who follow the track by the same pattern. */
+  #serve(lookup: Confirmed, admission: Admission, { outcome, pushed }: Result): void {
+    const { signer, push } = this.#parts;
+    const { entry, viewing } = lookup;
+    const { pattern } = viewing;
+    if (pattern === undefined || !matches(pattern, entry)) return;
+    viewing.admission = admission;
+    if (pushed.has(pattern) || outcome.digest.sizeBytes === 0) return;
+    pushed.add(pattern);
+    const { name, range, position, durationMs } = entry;
+    const segments = [{ url: name, offset: range?.offset, mediaType: outcome.mediaType, ...outcome.digest }];
     const seal = () => signer.seal(formatSegmentList({ isLive: true, segments }));
-    push?.({ track, pattern, onlyFor: agreed ? undefined : address, seal });
+    const track = keyFor(admission.audience, pattern);
+    if (push?.({ track, pattern, position, durationMs, seal }))
+      this.#polling.expect(track, durationMs, () => this.#pushNext(lookup, pattern));
   }
-}
 
-function admissionBy(found: Found, { pattern }: TrackPlace, url: URL): Admission | undefined {
-  if (found.variant === undefined || !isLive(found)) return undefined;
-  return {
-    track: keyFor(pattern, found.variant),
-    acceptedAtMs: found.acceptedAtMs,
-    expiresAt: signatureExpiry(url),
-  };
-}
-
-function noteResult(segment: Segment, address: string, result: Result): void {
-  const { results, agreed } = segment;
-  const isSame = (other: Result | undefined) =>
-    other !== undefined && isSameDigest(other.outcome, result.outcome);
-  if (isSame(agreed)) return;
-  if ([...results].some(([other, theirs]) => other !== address && isSame(theirs)))
-    segment.agreed = { ...result };
-  if (isSame(results.get(address))) return;
-  if (results.size > MAX_TRIALS && !results.has(address)) results.clear();
-  results.set(address, result);
-}
-
-/** An origin that sends no date is believed. */
-function isLive({ modifiedAt }: Found): boolean {
-  return !(Date.now() - modifiedAt > LIVE_MS);
+  /** Looks up what follows an entry, as its viewer would. Followers who never request a segment then cost the others none. */
+  async #pushNext({ entry, wanted, viewing }: Confirmed, pattern: string): Promise<void> {
+    const { playlists, budget, canonical, options } = this.#parts;
+    const caller: Caller = { ...viewing.caller, address: `polling ${entry.track}`, charge: () => undefined };
+    const terms = { caller, isNamed: true, isUrgent: true, maxAgeMs: RECHECK_MS };
+    for (const next of await playlists.after(entry, { ...viewing, caller })) {
+      if (!matches(pattern, next) || next.behindMs > NEWEST_MS || exclusion([next.name], options)) continue;
+      // A playlist that signs its segments may give each its own signature.
+      const url = next.url.search
+        ? next.url
+        : renamed(wanted.url, { from: entry.name, to: next.name, canonical });
+      if (!url) continue;
+      const segment = { url, range: next.range, name: withoutSession(next.name), kind: wanted.kind };
+      const onBytes = budget.counter({ viewer: "", address: caller.address, playlist: "" }, segment);
+      await this.digestOf(segment, { ...terms, onBytes }, { ...viewing, caller });
+    }
+  }
 }

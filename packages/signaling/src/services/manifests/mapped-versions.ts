@@ -1,14 +1,13 @@
 import { minute, second } from "@rivulet/sdk/protocol";
-import type { OriginMapping } from "../../config/origin-mapping.ts";
-import { type Mapped, quoted } from "./allowed-origins.ts";
 import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Lookup } from "./digest-source.ts";
 import { type Failure, failed, isOfOrigin } from "./failure.ts";
+import { fileName, notInFolder } from "./mapped-folder.ts";
 import { folderOf } from "./naming.ts";
-import { fileName, fileTag, notInFolder } from "./origin-folder.ts";
 import { accept } from "./origin-habits.ts";
+import type { Mapped, Mapping } from "./origin-map.ts";
 import { isSameDigest } from "./piece-digest.ts";
-import { withoutQuery } from "./problems.ts";
+import { quoted, withoutQuery } from "./quoting.ts";
 import type { ResponseHead } from "./response-head.ts";
 import { MAX_JOINS } from "./shared-work.ts";
 import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
@@ -23,6 +22,8 @@ const AT_REST_MS = second / 4;
 const REPORTED_LAG_MS = second / 4;
 /** A mapping that had a file so lately is not to blame for a missing one. */
 const WORKING_MS = 10 * minute;
+/** Of a byte range, from the CDN. */
+const SAMPLE_BYTES = 1024;
 
 /** Finds the version of a URL below `--origin-map`. The map has the bytes, but not the origin's access control. */
 export class MappedVersions {
@@ -30,10 +31,10 @@ export class MappedVersions {
   /** These three by `pathOf`. */
   readonly #tags = new Map<string, Promise<string | undefined>>();
   readonly #pauses = new Map<string, Promise<void>>();
-  /** The first address that missed it. One client can name anything, so it takes a second one to blame the map. */
+  /** The first address that missed it. One client can name anything, so the log blames the map only after a second one. */
   readonly #missedBy: ByteCache<string>;
   readonly #seenAtMs = new WeakMap<Version, number>();
-  readonly #workedAtMs = new Map<OriginMapping, number>();
+  readonly #workedAtMs = new Map<Mapping, number>();
 
   constructor(parts: VersionParts) {
     this.#parts = parts;
@@ -83,12 +84,31 @@ export class MappedVersions {
       }
       const { sizeBytes } = found.outcome.digest;
       const lacksRange = kind === "live" && sizeBytes < (range?.sizeBytes ?? 0);
-      if (!lacksRange && fits(lookup, found, fileBytes)) return found;
+      if (!lacksRange && fits(lookup, found, fileBytes)) {
+        if (!range || fileBytes === undefined || fileBytes === found.fileBytes) return found;
+        return kind === "live" ? this.#sample(lookup, mapped, found) : otherThanMapped(name);
+      }
       const isShorter = lacksRange || (range?.offset ?? 0) + sizeBytes < (fileBytes ?? 0);
       if (isShorter && (await this.#waitFor(lookup, mapped))) continue;
       const isGrowing = (found.modifiedAt ?? 0) > Date.now() - (this.#parts.clock.now() - lookup.sinceMs);
       return lacksRange || isGrowing ? notYet(name) : otherThanMapped(name);
     }
+  }
+
+  /** A file that grows has no length to compare. A slate reaches beyond a range's end too, but has other bytes there. */
+  async #sample(lookup: Lookup, mapped: Mapped, found: Version): Promise<Version | Failure> {
+    const { source } = this.#parts;
+    const { sizeBytes } = found.outcome.digest;
+    const end = (lookup.range?.offset ?? 0) + sizeBytes;
+    const length = Math.min(SAMPLE_BYTES, sizeBytes);
+    const sample = { ...lookup, range: { offset: end - length, sizeBytes: length }, onBytes: undefined };
+    const [sent, read] = await Promise.all([
+      source.hash(sample, undefined),
+      source.readMapped(sample, mapped),
+    ]);
+    if (sent.type === "failed") return sent;
+    if ("type" in read) return read;
+    return isSameDigest(sent.outcome, read.outcome) ? found : otherThanMapped(lookup.name);
   }
 
   async #read(lookup: Lookup, mapped: Mapped, mediaType: string | undefined): Promise<Version | Failure> {
@@ -107,7 +127,7 @@ export class MappedVersions {
     }
     const [last] = versions.get(id) ?? [];
     return downloads.run(id, waiters, async () => {
-      const read = await source.readMapped(lookup, last);
+      const read = await source.readMapped(lookup, mapped, last);
       if ("type" in read) return read;
       if (!isFolder && last?.changes === folder.changes && !isSameDigest(last.outcome, read.outcome))
         folder.changed();
@@ -121,7 +141,7 @@ export class MappedVersions {
   #tagOf(mapped: Mapped): Promise<string | undefined> {
     const { mapping, rest } = mapped;
     return shared(this.#tags, pathOf(mapped), async () =>
-      mapping.type === "folder" ? fileTag(mapping.path, rest) : undefined,
+      mapping.type === "folder" ? mapping.folder.tagOf(rest) : undefined,
     );
   }
 

@@ -3,12 +3,13 @@ import { request as requestHttps, Agent as SecureAgent } from "node:https";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import { ensure } from "../../maps.ts";
-import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
+import type { AllowedOrigins } from "./allowed-origins.ts";
+import type { Sign } from "./bucket.ts";
 import type { Session } from "./caller.ts";
 import type { Credentials } from "./credentials.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { ByteRange } from "./presentation.ts";
-import { withoutQuery } from "./problems.ts";
+import { quoted, withoutQuery } from "./quoting.ts";
 import { ADDRESS_REFUSED, isRefusedLiteral, pinnedLookup, type Resolve } from "./resolve.ts";
 import { headOf, type ResponseHead, retryAfterOf, tagOf, type Validators } from "./response-head.ts";
 
@@ -28,6 +29,8 @@ export interface OriginRequest {
   readonly inspect?: ((head: ResponseHead) => Failure | undefined) | undefined;
   /** Called before the first byte. The function that it returns is called with each chunk. */
   receive?(head: ResponseHead): (chunk: Uint8Array) => void;
+  /** For a bucket. A redirect is not signed. */
+  readonly sign?: Sign | undefined;
   /** See `Caller`. */
   readonly site?: string | undefined;
   readonly session?: Session | undefined;
@@ -102,7 +105,8 @@ export class OriginClient {
     try {
       for (let redirects = 0; ; redirects++) {
         if (isRefusedLiteral(url, this.#isTrusted(url))) return addressRefused(url);
-        const response = await this.#request(url, { ...request, login }, abort.signal);
+        const signed = redirects === 0 && request.sign ? await request.sign(url) : undefined;
+        const response = await this.#request(url, { ...request, login: signed ?? login }, abort.signal);
         const { statusCode = 0, headers } = response;
         if (request.isPlaylist) request.session?.receive(url, response);
         if (!REDIRECTS.has(statusCode) || headers.location === undefined)

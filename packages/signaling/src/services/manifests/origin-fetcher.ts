@@ -2,6 +2,7 @@ import { minute } from "@rivulet/sdk/protocol";
 import { LRUCache } from "lru-cache";
 import type { LimitScale } from "../../admission/rate-limits.ts";
 import type { ManifestOptions } from "../../config/options.ts";
+import type { AllowedOrigins } from "./allowed-origins.ts";
 import type { Caller } from "./caller.ts";
 import type { Clock } from "./clock.ts";
 import { type Failure, failed } from "./failure.ts";
@@ -15,12 +16,15 @@ export interface Turn {
   readonly addresses?: ReadonlySet<string>;
   readonly lane: string;
   readonly isUrgent?: boolean | undefined;
+  /** A live playlist has named it, or it is such a playlist. These have slots that no URL of a client's choice can take. */
+  readonly isReserved?: boolean | undefined;
   /** Called with the number of bytes as they arrive. */
   readonly onBytes?: ((bytes: number) => void) | undefined;
 }
 
 interface OriginFetcherParts {
   readonly client: OriginClient;
+  readonly origins: AllowedOrigins;
   readonly clock: Clock;
   readonly options: ManifestOptions;
   readonly scaleOf?: LimitScale | undefined;
@@ -82,7 +86,7 @@ export class OriginFetcher {
     turn: Turn & { readonly isLight?: boolean; readonly isLocal?: boolean },
     read: (count: (bytes: number) => void) => Promise<Result>,
   ): Promise<Result | Failure> {
-    const { options, scaleOf } = this.#parts;
+    const { options, origins, scaleOf } = this.#parts;
     const { caller, addresses = new Set([caller.address]), lane, isUrgent, isLight, isLocal, onBytes } = turn;
     const perAddress = options.manifestAddressBytesPerHour * (scaleOf?.(caller.address) ?? 1);
     const count = (bytes: number): void => {
@@ -91,7 +95,7 @@ export class OriginFetcher {
       onBytes?.(bytes);
     };
     const start = async () => (isLight ? undefined : this.#refusal(caller, isLocal)) ?? read(count);
-    const slots = (isLight ? this.#light : this.#downloads).of(url);
+    const slots = (isLight ? this.#light : this.#downloads).of(origins.sourceOf(url), turn.isReserved);
     return caller.charge() ?? slots.run(start, { addresses, lane, isUrgent });
   }
 

@@ -10,6 +10,7 @@ import { folderOf } from "./naming.ts";
 export class Folder {
   /** Counts the segments that were found replaced. What was confirmed before the last one is outdated. */
   changes = 0;
+  changedAtMs = Number.NEGATIVE_INFINITY;
   hasValidators = false;
   /** Its last response to a conditional request had no body. */
   confirms = true;
@@ -19,12 +20,13 @@ export class Folder {
   isProbeCostly = false;
   /** When a segment was last downloaded again, because its response has neither validators nor a length. */
   sampledAtMs = Number.NEGATIVE_INFINITY;
+  /** When the origin last served a segment to any viewer. */
+  servedAtMs = Number.NEGATIVE_INFINITY;
   readonly #clock: Clock;
   readonly #repeats: Streak = { count: 0, atMs: 0 };
   readonly #rewrites: Streak = { count: 0, atMs: 0 };
-  /** By the addresses that have found them. */
+  /** By the address that has named the segment, or `ALL`. */
   readonly #rewritesBy = new CountMap();
-  #variedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -35,23 +37,10 @@ export class Folder {
     return this.#lengthOf(this.#repeats) >= BLIND_AFTER;
   }
 
-  /** Viewers' URLs of one segment have got different bytes. */
-  get varies(): boolean {
-    return this.#clock.now() - this.#variedAtMs < HABIT_MS;
-  }
-
-  /** The same URL has other bytes with each request. One address can cause that by naming a segment while it grows. */
+  /** The same URL has other bytes with each request. A client can cause that by naming a segment while it grows, but only for itself. */
   isUnstable(address: string): boolean {
-    if (this.#lengthOf(this.#rewrites) < UNSTABLE_AFTER) return false;
-    const byOthers = [...this.#rewritesBy.values()]
-      .sort((a, b) => b - a)
-      .slice(1)
-      .reduce((sum, count) => sum + count, 0);
-    return this.#rewritesBy.of(address) >= UNSTABLE_AFTER || byOthers >= UNSTABLE_AFTER - 1;
-  }
-
-  varied(): void {
-    this.#variedAtMs = this.#clock.now();
+    const count = Math.max(this.#rewritesBy.of(address), this.#rewritesBy.of(ALL));
+    return Math.min(count, this.#lengthOf(this.#rewrites)) >= UNSTABLE_AFTER;
   }
 
   /** A conditional request got a 304. */
@@ -71,13 +60,13 @@ export class Folder {
     this.#extend(this.#repeats, BLIND_AFTER);
   }
 
-  /** A URL has other bytes than before. `foundBy`: an address, unless something explains it, such as a live stream's reuse of names. */
+  /** A URL has other bytes than before. `foundBy`: an address or `ALL`, unless something explains it, such as a live stream's reuse of names. */
   changed(foundBy?: string): void {
     this.changes++;
+    this.changedAtMs = this.#clock.now();
     if (foundBy === undefined) return;
     if (this.#lengthOf(this.#rewrites) === 0) this.#rewritesBy.clear();
-    if (this.#rewritesBy.size < UNSTABLE_AFTER || this.#rewritesBy.has(foundBy))
-      this.#rewritesBy.add(foundBy);
+    if (this.#rewritesBy.size < MAX_FINDERS || this.#rewritesBy.has(foundBy)) this.#rewritesBy.add(foundBy);
     this.#extend(this.#rewrites, 1);
   }
 
@@ -98,9 +87,13 @@ interface Streak {
 const BLIND_AFTER = 2;
 const UNSTABLE_AFTER = 3;
 const HABIT_MS = 10 * minute;
+const MAX_FINDERS = 16;
+/** In place of an address, for what a playlist has named. */
+export const ALL = "all addresses";
 
 /** What a viewer's requests for one track have beyond their canonical URLs: a signature, a session, a site. */
 export interface Credential {
+  readonly key: string;
   /** Credentials with the same number have been seen to get the same bytes. */
   variant: number;
   /** When the origin last accepted it for a second file. A signature that is for one file never gets this far. */
@@ -133,8 +126,9 @@ export class OriginHabits {
     this.#credentials = create((3 * parts.cacheBytes) / 4, () => 0);
   }
 
-  folderOf(name: string): Folder {
-    return ensure(this.#folders, keyFor(folderOf(name)), () => new Folder(this.#clock));
+  /** See `idOf`. */
+  folderOf(name: string, isFinished = false): Folder {
+    return ensure(this.#folders, keyFor(folderOf(name), isFinished), () => new Folder(this.#clock));
   }
 
   /** `name`: the canonical form of `url`. */
@@ -146,7 +140,7 @@ export class OriginHabits {
     const track =
       folder + name.slice(folder.length).replace(/[\da-f]+/gi, (run) => (/\d/.test(run) ? "#" : run));
     const key = keyFor(track, JSON.stringify([query, path]), site, session?.key || undefined);
-    const create = () => ({ variant: ++this.#variants, acceptedAtMs: Number.NEGATIVE_INFINITY });
+    const create = () => ({ key, variant: ++this.#variants, acceptedAtMs: Number.NEGATIVE_INFINITY });
     return ensure(this.#credentials, key, create);
   }
 

@@ -1,15 +1,14 @@
 import type { Lookup } from "./digest-source.ts";
 import type { DigestStore } from "./digest-store.ts";
 import { type Failure, RETRY_MS } from "./failure.ts";
-import { accept, type OriginHabits } from "./origin-habits.ts";
-import { type Digested, isSameDigest } from "./piece-digest.ts";
+import { ALL, accept, type OriginHabits } from "./origin-habits.ts";
+import { isSameDigest } from "./piece-digest.ts";
 import { contradicts, hasValidator, tagOf } from "./response-head.ts";
 import { MAX_JOINS } from "./shared-work.ts";
-import { fits, SEGMENT_MAX_AGE_MS, type Version, type VersionParts } from "./versions.ts";
+import { fits, idOf, SEGMENT_MAX_AGE_MS, type Version, type VersionParts } from "./versions.ts";
 
 /** Of one name. With more, as with a watermark for each viewer, nothing can be shared anyway. */
 const MAX_VERSIONS = 4;
-const SEVERAL = "several addresses";
 
 interface OriginVersionsParts extends VersionParts {
   readonly habits: OriginHabits;
@@ -23,40 +22,14 @@ interface OriginVersionsParts extends VersionParts {
  */
 export class OriginVersions {
   readonly #parts: OriginVersionsParts;
-  /** An address, or `SEVERAL`. */
-  readonly #servedTo = new WeakMap<Digested, string>();
 
   constructor(parts: OriginVersionsParts) {
     this.#parts = parts;
   }
 
-  /** `confirmed`: what this request got before. Undefined if that would take a download which the terms do not allow. */
-  async find(lookup: Lookup, confirmed: Version | undefined): Promise<Version | Failure | undefined> {
-    const found = await this.#find(lookup, confirmed);
-    if (found && !("type" in found)) this.#noteServed(lookup, found);
-    return found;
-  }
-
   /** Whether it is being downloaded. */
   isDownloading(id: string): boolean {
     return this.#parts.downloads.has(id) || this.#parts.downloads.has(untried(id));
-  }
-
-  /** A folder varies once two versions of a segment have each gone to two addresses. One client can get any bytes. */
-  #noteServed({ id, kind, folder, caller, name }: Lookup, { outcome }: Version): void {
-    const { versions, clock, problems } = this.#parts;
-    const first = this.#servedTo.get(outcome) ?? caller.address;
-    this.#servedTo.set(outcome, first === caller.address ? first : SEVERAL);
-    if (kind !== "live") return;
-    // An older one may be of an earlier broadcast.
-    const isCurrent = (one: Version) =>
-      one.changes === folder.changes && clock.now() - one.hashedAtMs < RETRY_MS;
-    const common = versions
-      .get(id)
-      ?.filter((one) => isCurrent(one) && this.#servedTo.get(one.outcome) === SEVERAL);
-    if (!common || common.length < 2) return;
-    folder.varied();
-    problems.varies(name);
   }
 
   /**
@@ -73,7 +46,8 @@ export class OriginVersions {
     }
   }
 
-  async #find(lookup: Lookup, confirmed: Version | undefined): Promise<Version | Failure | undefined> {
+  /** `confirmed`: what this request got before. Undefined if that would take a download which the terms do not allow. */
+  async find(lookup: Lookup, confirmed: Version | undefined): Promise<Version | Failure | undefined> {
     const { id, via, folder, kind, isDoubted } = lookup;
     await this.#load(lookup);
     if (this.isDownloading(id)) await this.#awaitDownload(lookup);
@@ -131,7 +105,7 @@ export class OriginVersions {
   ): Promise<Version | Failure> {
     const { source, store, clock, problems } = this.#parts;
     const { id, via, folder, credential, kind, name } = lookup;
-    const found = await source.hash(lookup, expected);
+    const found = await source.hash(lookup, expected ?? this.#early(lookup));
     if (found.type === "failed") return found;
     if (found.type === "unchanged" && expected) {
       folder.confirmed();
@@ -166,7 +140,7 @@ export class OriginVersions {
 
   /** A URL's bytes are not those that it was given: they were replaced, or they were another URL's. */
   #wasWrong(
-    { via, folder, credential, kind, caller }: Lookup,
+    { via, folder, credential, kind, caller, isNamed }: Lookup,
     given: Version,
     now: Pick<Version, "validators">,
   ): void {
@@ -174,14 +148,34 @@ export class OriginVersions {
     if (hasValidator(now.validators) && !contradicts(given.validators, now.validators)) folder.misled();
     // One deployment changes many segments.
     if (given.changes === folder.changes)
-      folder.changed(kind === "vod" && given.via === via ? caller.address : undefined);
+      folder.changed(kind === "vod" && given.via === via ? (isNamed ? caller.address : ALL) : undefined);
   }
 
-  /** Takes a digest from disk, unless one is in memory. The origin has to confirm it. */
-  async #load({ id, kind }: Lookup): Promise<void> {
-    const stored = kind === "vod" && !this.#parts.versions.has(id) && (await this.#parts.store?.get(id));
-    if (stored && !this.#parts.versions.has(id))
-      this.#parts.versions.set(id, [{ ...stored, hashedAtMs: Number.NEGATIVE_INFINITY, changes: 0 }]);
+  /** What the segment had before its playlist named it. If the origin confirms that, it saves the download. */
+  #early(lookup: Lookup): Version | undefined {
+    const { folder, isFinished, isDoubted, mayBeReplaced } = lookup;
+    if (!isFinished || folder.isBlind || isDoubted || mayBeReplaced) return undefined;
+    const versions = this.#parts.versions.get(idOf({ ...lookup, isFinished: false }));
+    return versions?.find(({ validators }) => validators.etag !== undefined);
+  }
+
+  /** Unless a digest is in memory, takes that of the segment's live playlist, or one from disk. The origin has to confirm it. */
+  async #load(lookup: Lookup): Promise<void> {
+    const { versions, habits } = this.#parts;
+    const { id, kind, name, folder } = lookup;
+    const live = versions.has(id) ? [] : (versions.get(idOf({ ...lookup, isFinished: true })) ?? []);
+    const current = live.filter(
+      ({ changes, hashedAtMs }) =>
+        changes === habits.folderOf(name, true).changes && hashedAtMs > folder.changedAtMs,
+    );
+    if (current.length > 0)
+      versions.set(
+        id,
+        current.map((one) => ({ ...one, changes: folder.changes })),
+      );
+    const stored = kind === "vod" && !versions.has(id) && (await this.#parts.store?.get(id));
+    if (stored && !versions.has(id))
+      versions.set(id, [{ ...stored, hashedAtMs: Number.NEGATIVE_INFINITY, changes: 0 }]);
   }
 
   /** A recent download with a credential that is known to get the same bytes. */

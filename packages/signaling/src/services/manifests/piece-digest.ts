@@ -17,6 +17,8 @@ type Digest = Pick<Resource, "sizeBytes" | "pieceBytes" | "root" | "hashes">;
 export interface Hashed {
   readonly outcome: Digested;
   readonly validators: Validators;
+  /** Of the whole file in an origin map, if that is known. */
+  readonly fileBytes?: number | undefined;
   /** Of a file in a mapped folder, in ms since the epoch. */
   readonly modifiedAt?: number;
 }

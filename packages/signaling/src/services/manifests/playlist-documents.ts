@@ -18,6 +18,10 @@ export interface Reading {
   readonly maxAgeMs: number;
   /** In its place, for a live playlist and for one that the next broadcast's may replace. Default: `RECHECK_MS`. */
   readonly recheckMs?: number;
+  /** It has to show a live playlist as it is now: from an origin map if possible, and never by an earlier response or failure. */
+  readonly isWitness?: boolean;
+  /** See `Turn`. */
+  readonly isReserved?: boolean;
 }
 
 interface Stored {
@@ -66,32 +70,39 @@ export class PlaylistDocuments {
   }
 
   async #get(request: DocumentRequest, reading: Reading): Promise<Stored | Failure> {
-    const { caller, reader, maxAgeMs, recheckMs = RECHECK_MS } = reading;
+    const { caller, reader, maxAgeMs, isWitness, recheckMs = isWitness ? 0 : RECHECK_MS } = reading;
     const key = keyOf(request, caller);
     const stored = this.#stored.get(key);
     const now = this.#parts.clock.now();
-    const failed = this.#failures.get(key);
+    const last = this.#failures.get(key);
+    const failed = isWitness && last?.failure.retryAfterMs === undefined ? undefined : last;
     const isFresh = stored && now - stored.atMs < (stored.kind === "fixed" ? maxAgeMs : recheckMs);
+    // Another fetch of this URL may be stuck in the queue.
+    const running = reading.isReserved ? `reserved ${key}` : key;
     const found =
       (isFresh ? stored : undefined) ??
       (failed && now < failed.untilMs ? failed.failure : undefined) ??
-      (await shared(this.#fetching, key, () => this.#fetch(request, caller, stored?.kind === "live")));
+      (await shared(this.#fetching, running, () => this.#fetch(request, reading, stored?.kind === "live")));
     const admission = keyFor(key, reader);
     if (found.type !== "failed") this.#readers.set(admission, true);
-    if (found.type !== "failed" || !stored) return found;
+    if (found.type !== "failed" || !stored || (isWitness && stored.kind !== "fixed")) return found;
     const isKept = isOutage(found) || (found.code === "origin-failed" && stored.kind !== "live");
     if (isOriginOutage(found) || (isKept && this.#readers.has(admission))) return stored;
     return found;
   }
 
-  async #fetch(request: DocumentRequest, caller: Caller, wasLive = false): Promise<Stored | Failure> {
+  async #fetch(
+    request: DocumentRequest,
+    { caller, isReserved }: Reading,
+    wasLive = false,
+  ): Promise<Stored | Failure> {
     const { url, range, maxBytes } = request;
     const key = keyOf(request, caller);
     const chunks: Uint8Array[] = [];
     const receive = () => (chunk: Uint8Array) => void chunks.push(chunk);
     const response = await this.#parts.fetcher.get(
       { ...request, ...(!range && { codings: CODINGS }), receive, isPlaylist: true },
-      { caller, lane: folderOf(url.href), isUrgent: true },
+      { caller, lane: folderOf(url.href), isUrgent: true, isReserved },
     );
     const fail = (failure: Failure): Failure => {
       const untilMs = this.#parts.clock.now() + (failure.retryAfterMs ?? (wasLive ? second : RETRY_MS));

@@ -1,14 +1,15 @@
 import { extname } from "node:path/posix";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { MIB, withoutPlayerParameters } from "@rivulet/sdk/content";
-import { quoted } from "./allowed-origins.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import type { CachingParts } from "./common-parts.ts";
 import { type Failure, failed, RETRY_MS } from "./failure.ts";
+import { likelyTracks } from "./likely-tracks.ts";
 import { folderOf, naming } from "./naming.ts";
-import type { PlaylistReader } from "./playlists.ts";
+import { MAX_TITLE_RENDITIONS, type PlaylistReader } from "./playlists.ts";
 import type { Presentation, Section, Track, TrackReading } from "./presentation.ts";
+import { quoted } from "./quoting.ts";
 import type { ListRequest } from "./segment-request.ts";
 
 /** A track from one viewer's segment on. */
@@ -28,8 +29,6 @@ export const LIST_LENGTH = 16;
 const WINDOW = 4 * LIST_LENGTH;
 /** A larger initialization section or index is hashed only on request. */
 const CHEAP_INIT_BYTES = MIB;
-/** A segment list reads only the rendition that is watched, so a title may have many. */
-const MAX_TITLE_RENDITIONS = 1000;
 
 /** Finds segments in playlists, for the requests that do not name the next ones. */
 export class PlaylistPositions {
@@ -73,7 +72,11 @@ export class PlaylistPositions {
     key: string,
   ): Promise<Position | Failure | undefined> {
     let failure: Failure | undefined;
-    for (const track of this.#likeliest(presentation, playhead.segment)) {
+    for (const track of likelyTracks(
+      presentation,
+      playhead.segment,
+      this.#parts.options.manifestMaxRenditions,
+    )) {
       const read = await presentation.read([track]);
       if ("type" in read) failure ??= read;
       const [reading] = "type" in read ? [] : read;
@@ -140,22 +143,6 @@ export class PlaylistPositions {
     }
     return alike;
   }
-
-  /** The tracks whose URLs are most like the segment's first, as `720p.m3u8` is like `720p/7.ts`. */
-  #likeliest({ format, tracks }: Presentation, segment: URL): readonly Track[] {
-    const words = new Set(wordsOf(segment.pathname));
-    const likeness = ({ url, id }: Track) => {
-      const path = format === "hls" ? url.pathname : id;
-      const stem = path.replace(/\.\w+$/, "");
-      const isInFolder = segment.pathname.startsWith(stem.replace(/[^/]*$/, ""));
-      const shared = wordsOf(stem).reduce((sum, word) => sum + (words.has(word) ? 1 : -0.5), 0);
-      const isPrefix = segment.pathname.startsWith(stem) && !/\d/.test(segment.pathname.charAt(stem.length));
-      return shared + Number(isInFolder) + 2 * Number(isPrefix);
-    };
-    const ranked = tracks.map((track) => ({ track, likeness: likeness(track) }));
-    const sorted = ranked.sort((a, b) => b.likeness - a.likeness).map(({ track }) => track);
-    return format === "hls" ? sorted.slice(0, this.#parts.options.manifestMaxRenditions) : sorted;
-  }
 }
 
 /** A file's name without its last number, which mostly leaves the name of its track. */
@@ -165,10 +152,6 @@ function shapeOf({ pathname }: URL): string {
     .replace(/\.\w{1,8}$/, "")
     .split(/(\d+)/);
   return parts.filter((_, at) => at !== parts.length - 2).join("") + extname(pathname);
-}
-
-function wordsOf(path: string): readonly string[] {
-  return path.toLowerCase().match(/[a-z\d]+/g) ?? [];
 }
 
 function unknownSegment({ playlist, segment, offset }: Playhead): Failure {

@@ -1,18 +1,23 @@
 import type { ManifestOptions } from "../../config/options.ts";
-import { listedPath, quoted } from "./allowed-origins.ts";
+import { listedPath } from "./allowed-origins.ts";
 import type { CommonParts } from "./common-parts.ts";
 import { openDash } from "./dash/dash-presentation.ts";
 import { type Failure, failed } from "./failure.ts";
 import { OriginSlots } from "./fetch-slots.ts";
 import { openHls } from "./hls.ts";
+import { mappedDocuments } from "./mapped-documents.ts";
 import { folderOf, naming } from "./naming.ts";
 import type { PlaylistDocuments, Reading } from "./playlist-documents.ts";
 import { fetchPlaylist, type Presentation, type Section, type TrackReading } from "./presentation.ts";
+import { withoutQuery } from "./quoting.ts";
 import { exclusion } from "./segment-rules.ts";
 
 interface PlaylistReaderParts extends CommonParts {
   readonly documents: PlaylistDocuments;
 }
+
+/** For those who read only the rendition that is watched. */
+export const MAX_TITLE_RENDITIONS = 1000;
 
 /** Reads playlists of allowed origins. */
 export class PlaylistReader {
@@ -32,12 +37,12 @@ export class PlaylistReader {
     reading: Reading & { readonly maxRenditions?: number },
     work: (presentation: Presentation) => Promise<Result>,
   ): Promise<Result | Failure> {
-    const { documents, options } = this.#parts;
+    const { documents, options, origins } = this.#parts;
     const { maxRenditions = options.manifestMaxRenditions, caller } = reading;
     const parts = {
       ...this.#parts,
       options: { ...options, manifestMaxRenditions: maxRenditions },
-      fetch: documents.for(reading),
+      fetch: reading.isWitness ? mappedDocuments(reading, this.#parts) : documents.for(reading),
     };
     const read = async (): Promise<Result | Failure> => {
       const document = await fetchPlaylist(url, parts);
@@ -45,7 +50,7 @@ export class PlaylistReader {
       const isMpd = /<(\w{1,32}:)?MPD[\s>]/.test(document.text);
       const opened = openHls(document, parts) ?? (isMpd ? await openDash(document, parts) : undefined);
       if (!opened)
-        return failed("playlist-malformed", `${quoted(url.href)} is not an HLS playlist or an MPD.`);
+        return failed("playlist-malformed", `${withoutQuery(url.href)} is not an HLS playlist or an MPD.`);
       return opened.type === "failed" ? opened : work(opened);
     };
     // Those that are known need no fetch, and go before a flood of unknown ones.
@@ -54,7 +59,7 @@ export class PlaylistReader {
       lane: folderOf(url.href),
       isUrgent: documents.has(url, caller),
     };
-    return this.#slots.of(url).run(read, claim);
+    return this.#slots.of(origins.sourceOf(url), reading.isReserved).run(read, claim);
   }
 }
 

@@ -1,5 +1,6 @@
 import type { ManifestOptions } from "../../config/options.ts";
 import type { AllowedOrigins } from "./allowed-origins.ts";
+import type { Sign } from "./bucket.ts";
 import type { Failure } from "./failure.ts";
 import type { Problems } from "./problems.ts";
 
@@ -24,7 +25,7 @@ export interface ReaderParts {
   readonly options: ManifestOptions;
 }
 
-export type DocumentRequest = Section & { readonly maxBytes: number };
+export type DocumentRequest = Section & { readonly maxBytes: number; readonly sign?: Sign | undefined };
 export type FetchDocument = (request: DocumentRequest) => Promise<Fetched | Failure>;
 
 export interface Fetched {
@@ -92,6 +93,8 @@ export interface TrackReading {
   readonly inits: readonly Section[];
   /** Complete ones only, in playback order. Gaps are left out. */
   readonly segments: Segments;
+  /** Of LL-HLS, likewise. */
+  readonly parts?: readonly MediaSegment[];
 }
 
 export interface ByteRange {
@@ -109,6 +112,8 @@ export interface Section {
 export interface MediaSegment extends Section {
   /** To estimate its size. Left out where an index gives its range. */
   readonly durationMs?: number;
+  /** Where it stands in a live track: the media sequence number in HLS, which a part has of its segment, and the start in ms in DASH. */
+  readonly position?: number;
   /** One of the reading's `inits`. */
   readonly init: Section | undefined;
 }

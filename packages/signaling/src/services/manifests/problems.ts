@@ -1,9 +1,9 @@
 import { minute } from "@rivulet/sdk/protocol";
 import type { ServiceProblem } from "../../monitoring/status.ts";
-import { quoted } from "./allowed-origins.ts";
 import type { Clock } from "./clock.ts";
 import type { Failure, FailureCode } from "./failure.ts";
 import { folderOf } from "./naming.ts";
+import { quoted, withoutQuery } from "./quoting.ts";
 
 /** Anybody can cause reports, so further ones of a kind are dropped until an older one has expired. */
 const MAX_OF_KIND = 20;
@@ -96,6 +96,14 @@ export class Problems {
     );
   }
 
+  /** `name`: of a live segment. `why`: sentences. */
+  unpushed(name: string, why: string): void {
+    this.report(
+      `unpushed ${folderOf(name)}`,
+      `hashes of ${quoted(folderOf(name))} are not pushed, so each live viewer requests them, and a process carries fewer viewers. ${why}`,
+    );
+  }
+
   /** A viewer who has met nobody has this parameter in all URLs of a stream. */
   token(playlist: URL, name: string): void {
     const rule = playlist.searchParams.has(name)
@@ -123,9 +131,4 @@ export class Problems {
     const oldest = this.#clock.now() - KEPT_MS;
     for (const [key, { atMs }] of this.#known) if (atMs < oldest) this.#known.delete(key);
   }
-}
-
-/** For messages. Queries may contain signatures. */
-export function withoutQuery(url: string): string {
-  return quoted(url.replace(/\?.*/s, ""));
 }

@@ -1,5 +1,6 @@
-import { type AllowedOrigins, listedPath, quoted } from "./allowed-origins.ts";
+import { type AllowedOrigins, listedPath } from "./allowed-origins.ts";
 import { type Failure, failed } from "./failure.ts";
+import { quoted } from "./quoting.ts";
 
 /** What a manifest is requested for: a stream, by its playlist, or files. */
 type ManifestRequest = StreamRequest | FileRequest;

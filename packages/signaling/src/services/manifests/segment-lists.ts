@@ -2,7 +2,6 @@ import { formatSegmentList, type ListedSegment, MAX_PATH_LENGTH, withoutSession 
 import { second } from "@rivulet/sdk/protocol";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import { ensure } from "../../maps.ts";
-import { quoted } from "./allowed-origins.ts";
 import { byteCache, keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import { within } from "./clock.ts";
@@ -10,18 +9,21 @@ import type { CommonParts } from "./common-parts.ts";
 import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Terms, Wanted } from "./digest-source.ts";
 import { isGuessable } from "./disclosure.ts";
-import type { DownloadBudget } from "./download-budget.ts";
+import { type DownloadBudget, viewerKey } from "./download-budget.ts";
 import { type Failure, type FailureCode, isDenial, isMissing, isOfOrigin, RETRY_MS } from "./failure.ts";
+import type { LivePlaylists } from "./live-playlists.ts";
 import type { LiveTracks, Viewing } from "./live-tracks.ts";
 import { folderOf } from "./naming.ts";
 import type { Digested } from "./piece-digest.ts";
 import { LIST_LENGTH, type PlaylistPositions } from "./playlist-positions.ts";
 import type { PlaylistReader } from "./playlists.ts";
 import type { Section } from "./presentation.ts";
+import { quoted } from "./quoting.ts";
 import { type ListRequest, type NamedRequest, notAllowed } from "./segment-request.ts";
 import { exclusion } from "./segment-rules.ts";
 import type { SealedManifest } from "./signer.ts";
 import { notInToken } from "./token-guard.ts";
+import { ViewerQueues } from "./viewer-queues.ts";
 
 /** Segments after the requested one that may be downloaded. */
 const READ_AHEAD = 3;
@@ -38,6 +40,7 @@ const FOR_ALL: ReadonlySet<FailureCode> = new Set(["too-many-bytes", "too-many-f
 interface SegmentListsParts extends CommonParts {
   readonly digests: DigestCache;
   readonly budget: DownloadBudget;
+  readonly playlists: LivePlaylists;
   readonly liveTracks: LiveTracks;
   readonly positions: PlaylistPositions;
   readonly reader: PlaylistReader;
@@ -77,6 +80,7 @@ export class SegmentLists {
   /** Lists that lack the awaited segment, because the queue was full or time ran out. */
   overloads = 0;
   readonly #parts: SegmentListsParts;
+  readonly #queues = new ViewerQueues();
   /** By their text, which is the same for a live audience without signatures. */
   readonly #sealed = byteCache<SealedManifest>(SEALED_BYTES, ({ bytes }) => bytes.length);
 
@@ -85,11 +89,14 @@ export class SegmentLists {
   }
 
   async listOf(request: ListRequest | NamedRequest, caller: Caller): Promise<Listed | Failure> {
-    const { clock, options, liveTracks, problems, signer } = this.#parts;
+    const { clock, options, playlists, liveTracks, problems, signer } = this.#parts;
     const { playlist } = request;
     const isNamed = request.type === "named";
     const follow = isNamed ? request.follow : undefined;
-    const viewing: Call["viewing"] = isNamed && request.live ? { pattern: follow?.track } : undefined;
+    const viewing: Call["viewing"] =
+      isNamed && request.live
+        ? { playlist, viewer: request.viewer, caller, pattern: follow?.track }
+        : undefined;
     const call: Call = { playlist, caller, isNamed, viewing, items: [], isLive: false };
     const work = isNamed ? this.#ofNamed(request, call) : this.#ofPlaylist(request, call);
     const failure = await within(clock, Math.min(PATIENCE_MS, options.manifestPatienceMs), work);
@@ -104,11 +111,10 @@ export class SegmentLists {
       if (isNamed && range && isGuessable(found.digest.sizeBytes)) return [];
       return [{ url, offset: range?.offset, mediaType: found.mediaType, ...found.digest }];
     });
-    const admission = viewing?.admission;
-    const ticket =
-      follow &&
-      admission &&
-      liveTracks.ticketFor(admission, keyFor(playlist.href, follow.group.split(" ")[0]), caller);
+    const slot = follow && keyFor(playlist.href, follow.group.split(" ")[0]);
+    const ticket = slot && viewing && liveTracks.ticketFor(viewing, slot);
+    const why = slot && viewing && !ticket && playlists.whyUseless(viewing);
+    if (why && segments[0]) problems.unpushed(segments[0].url, why);
     const text = formatSegmentList({ isLive: call.isLive, segments });
     return { list: ensure(this.#sealed, text, () => signer.seal(text)), ticket };
   }
@@ -117,7 +123,8 @@ export class SegmentLists {
   async #ofNamed(request: NamedRequest, call: Call): Promise<Failure | undefined> {
     const { budget, digests, problems, canonical, origins } = this.#parts;
     const { check, connected, waiting, live } = request;
-    const viewer = { viewer: request.viewer, title: request.title, address: call.caller.address };
+    const playlist = withoutSession(canonical(call.playlist.href));
+    const viewer = { viewer: request.viewer, title: request.title, playlist, address: call.caller.address };
     // Without downloads, the files matter only to live manifests.
     const mostFiles = live ? MAX_LIVE_FILES : origins.areAllMapped ? 0 : undefined;
     for (const loaded of request.loaded)
@@ -153,18 +160,25 @@ export class SegmentLists {
       );
     const [next] = wanted;
     if (next && waiting) budget.requested(viewer, next);
-    if (check) {
-      // Its download pays if it opens the way to the next segment.
-      const isUseful = () => !!next && (next.mayDownload?.() || (waiting === true && digests.has(next)));
-      const item = itemOf(check, (own) => !check.optional && isUseful() && budget.isWithinLimit(viewer, own));
-      call.items = [item];
-      const found = await this.#check(item, check.root, call);
-      // Its hashes would not be those of this viewer's bytes.
-      if (found === false && call.viewing) call.viewing.admission = undefined;
-      if (found === false || (!check.optional && found !== true)) return found || undefined;
-    }
-    call.items = [...call.items, ...wanted];
-    return this.#obtain(wanted, call, waiting === true);
+    // Its download pays if it opens the way to the next segment.
+    const isUseful = () => !!next && (next.mayDownload?.() || (waiting === true && digests.has(next)));
+    const own = check && {
+      ...check,
+      item: itemOf(check, (item) => !check.optional && isUseful() && budget.isWithinLimit(viewer, item)),
+    };
+    const lookUp = async (): Promise<Failure | undefined> => {
+      if (own) {
+        call.items = [own.item];
+        const found = await this.#check(own.item, own.root, call);
+        // Its hashes would not be those of this viewer's bytes.
+        if (found === false && call.viewing) call.viewing.admission = undefined;
+        if (found === false || (!own.optional && found !== true)) return found || undefined;
+      }
+      call.items = [...call.items, ...wanted];
+      return this.#obtain(wanted, call, waiting === true);
+    };
+    if (!next || !waiting || origins.mapped(next.url)) return lookUp();
+    return this.#queues.run(viewerKey(viewer), lookUp);
   }
 
   /** The named segments that this viewer may not have hashed. */
@@ -234,6 +248,7 @@ export class SegmentLists {
         name,
         listedAs: name,
         kind: isLive ? "live" : "vod",
+        isFinished: isLive,
         mayDownload: () => mayDownload,
       };
     };
@@ -285,7 +300,10 @@ export class SegmentLists {
       found = await this.#digestOf(item, call);
     }
     const isForOwner = found?.type === "failed" && (isOfOrigin(found) || FOR_ALL.has(found.code));
-    if (found?.type === "failed" && isForOwner && isReported) problems.failed(item.name, found);
+    // While the origin serves other viewers, it is right to refuse this one.
+    const isForViewer = found?.type === "failed" && isDenial(found) && digests.isServed(item);
+    if (found?.type === "failed" && isForOwner && !isForViewer && isReported)
+      problems.failed(item.name, found);
     return found;
   }
 

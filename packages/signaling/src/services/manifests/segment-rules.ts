@@ -2,7 +2,7 @@ import { covers, readPrefix } from "../../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { Folder } from "./origin-habits.ts";
-import { withoutQuery } from "./problems.ts";
+import { withoutQuery } from "./quoting.ts";
 import { hasValidator, type ResponseHead } from "./response-head.ts";
 
 /** What sign-in pages and error messages come as. Segments come with any other type, or none. */

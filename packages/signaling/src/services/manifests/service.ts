@@ -2,7 +2,6 @@ import type { IncomingHttpHeaders } from "node:http";
 import { MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
 import type { ManifestServiceInfo, WelcomeMessage } from "@rivulet/sdk/protocol";
 import { FetchAllowance } from "../../admission/rate-limits.ts";
-import { readOriginMapping } from "../../config/origin-mapping.ts";
 import { PageOriginList, siteOf } from "../../config/page-origin.ts";
 import type { ServiceContext } from "../../core.ts";
 import { metric } from "../../monitoring/metrics.ts";
@@ -19,7 +18,7 @@ import { type Failure, failed } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
 import { Followers } from "./followers.ts";
 import type { PushedSegment } from "./live-tracks.ts";
-import { checkFolder } from "./origin-folder.ts";
+import { openMappings } from "./origin-map.ts";
 import { playlistKind } from "./playlists.ts";
 import { type FileRequest, namedUrls, readManifestRequest } from "./request.ts";
 import {
@@ -68,7 +67,7 @@ export async function openManifests(context: ServiceContext): Promise<Service> {
     );
   const credentials = services.add(new Credentials(context));
   const sources = { origins, originMap, credentials, storeFolder: defaultStoreFolder(process) };
-  const push = (segment: PushedSegment): void => followers.push(segment);
+  const push = (segment: PushedSegment): boolean => followers.push(segment);
   const service = await ManifestService.open({
     ...sources,
     pageOrigins,
@@ -98,11 +97,10 @@ export class ManifestService implements Service {
   readonly #parts: Assembly;
   readonly #counts = { requests: 0, segmentRequests: 0, failures: 0 };
 
-  /** @throws RivuletError `file-unreadable` or `bad-option` when the key or a mapped folder cannot be used. */
+  /** @throws RivuletError `file-unreadable` or `bad-option` when the key or the target of a mapping cannot be used. */
   static async open(parts: ManifestServiceParts): Promise<ManifestService> {
     const { manifestKeyFile } = parts.options;
-    const mappings = (parts.originMap ?? []).flatMap((text) => readOriginMapping(text) ?? []);
-    for (const mapping of mappings) if (mapping.type === "folder") await checkFolder(mapping.path);
+    const mappings = await openMappings(parts.originMap ?? [], parts.options, process.env);
     const signer =
       manifestKeyFile === undefined
         ? ManifestSigner.withFreshKey()
@@ -154,6 +152,11 @@ export class ManifestService implements Service {
       own("fetches_total", "Fetches from origins.", client.fetches),
       own("cache_hits_total", "Files whose hashes were cached.", digests.hits),
       own("origin_bytes_total", "Bytes received from origins.", client.bytes),
+      own(
+        "downloaded_bytes_total",
+        "Of those, the segments outside an origin map.",
+        budget.totals.fetchedBytes,
+      ),
       own("saved_bytes_total", "Bytes from peers by segment lists.", budget.totals.savedBytes),
       own(
         "problems",
@@ -176,7 +179,10 @@ export class ManifestService implements Service {
 
   /** Ends all fetches. Resolves when the hashes are on disk. */
   async stop(): Promise<void> {
-    this.#parts.client.close();
+    const { client, liveTracks, mappings } = this.#parts;
+    liveTracks.stop();
+    client.close();
+    for (const mapping of mappings) if (mapping.type === "folder") mapping.folder.close();
     await this.#parts.store?.flush();
   }
 
@@ -230,7 +236,9 @@ export class ManifestService implements Service {
     if (refusal) return refusal;
     if (request.type === "named" && request.token && origins.check(playlist).type === "allowed")
       problems.token(playlist, request.token);
-    const found = await lists.listOf(request, { ...page, charge, session: this.#sessionOf(playlist, page) });
+    const chargePlaylist = () => this.#charge(this.#fetches, page, 1);
+    const session = this.#sessionOf(playlist, page);
+    const found = await lists.listOf(request, { ...page, charge, chargePlaylist, session });
     return "type" in found ? found : listResponse(found.list, found.ticket);
   }
 

@@ -1,9 +1,9 @@
 import { allowsUrl } from "../../admission/permissions.ts";
 import type { TokenVerifier } from "../../admission/tokens.ts";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
-import { quoted } from "./allowed-origins.ts";
 import type { Caller } from "./caller.ts";
 import { type Failure, failed } from "./failure.ts";
+import { quoted } from "./quoting.ts";
 
 const MISSING =
   "This service requires a token. Set `token` and `authHeaders` in the page, or send Authorization: Bearer TOKEN.";

@@ -28,9 +28,13 @@ export interface VersionParts extends CachingParts {
   readonly downloads: SharedWork<Version | Failure>;
 }
 
-/** The same for all viewers' URLs. It names a segment's file in the store. Files may be what no segment may be. */
-export function idOf({ name, range, kind }: Wanted): string {
-  return kind === "file" ? keyFor(kind, name) : keyFor(name, range?.offset, range?.sizeBytes);
+/**
+ * The same for all viewers' URLs. It names a segment's file in the store. Files may be what no segment may be. What a live playlist
+ * has named is kept apart from what clients have, which may have been unfinished.
+ */
+export function idOf({ name, range, kind, isFinished }: Wanted): string {
+  if (kind === "file") return keyFor(kind, name);
+  return keyFor(name, range?.offset, range?.sizeBytes) + (isFinished ? " finished" : "");
 }
 
 /** Whether a file of this size, if that is known, can have these bytes. */

@@ -110,14 +110,14 @@ export function listedSpan(
   return {
     inits: init ? [init] : [],
     length: entries?.length ?? end - first,
-    at(position) {
-      const index = entries?.[position] ?? first + position;
-      const { time, durationMs } = timesAt(index);
+    at(place) {
+      const index = entries?.[place] ?? first + place;
+      const { time, durationMs, startMs: position } = timesAt(index);
       const sequence = timeline.at(index).number ?? startNumber + index;
       const entry = list?.[index]?.attributes;
       const uri = entry ? (entry.media ?? "") : fill(media ?? "", source, { Number: sequence, Time: time });
       const url = new URL(uri.replace(/#.*/s, ""), source.baseUrl);
-      return { url, range: rangeOf(entry?.mediaRange), durationMs, init };
+      return { url, range: rangeOf(entry?.mediaRange), durationMs, position, init };
     },
   };
 }

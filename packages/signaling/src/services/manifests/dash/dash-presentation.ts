@@ -1,5 +1,4 @@
 import { setImmediate } from "node:timers/promises";
-import { quoted } from "../allowed-origins.ts";
 import { type Failure, failed } from "../failure.ts";
 import {
   type PlaylistDocument,
@@ -9,6 +8,7 @@ import {
   type Track,
   type TrackReading,
 } from "../presentation.ts";
+import { quoted } from "../quoting.ts";
 import { parseMpd } from "./mpd.ts";
 import { MpdError } from "./mpd-error.ts";
 import { readTrack } from "./track-reading.ts";

@@ -1,0 +1,265 @@
+import { minute, second } from "@rivulet/sdk/protocol";
+import { CountMap, ensure } from "../../maps.ts";
+import { type ByteCache, keyFor } from "./cache.ts";
+import type { Caller } from "./caller.ts";
+import { within } from "./clock.ts";
+import type { CachingParts } from "./common-parts.ts";
+import type { Wanted } from "./digest-source.ts";
+import { type Failure, failed } from "./failure.ts";
+import { likelyTracks } from "./likely-tracks.ts";
+import { ENTRY_BYTES, type Entry, entryKey, liveEdge } from "./live-edge.ts";
+import { MAX_TITLE_RENDITIONS, type PlaylistReader } from "./playlists.ts";
+import type { Presentation } from "./presentation.ts";
+import { withoutQuery } from "./quoting.ts";
+import { shapeOf } from "./track-names.ts";
+
+/** A player waits meanwhile. Its hashes are then looked up without the playlist. */
+const PATIENCE_MS = second / 2;
+/** A read that has taken longer may never end, so nobody else waits for it. */
+const JOIN_MS = second / 4;
+/** If the likeliest rendition has segments with such names, one that has none is not read again for this long. */
+const OTHER_TRACK_MS = 10 * second;
+/** After so many searches in a row that no other viewer gains from, an address causes none for a while. */
+const FRUITLESS = { most: 4, pauseMs: 2 * minute };
+/** That one address causes at a time. Parsing a long playlist takes tens of milliseconds. */
+const MAX_READS = 4;
+const MAX_TRACKS = 32;
+
+/** One viewer's request for the hashes of a live segment. */
+export interface Watching {
+  /** As its player was given it. */
+  readonly playlist: URL;
+  /** See `SegmentQuery`. */
+  readonly viewer: string;
+  readonly caller: Caller;
+}
+
+/** How a playlist is read. */
+interface Request extends Pick<Watching, "playlist" | "caller"> {
+  /** See `Title.proven`. */
+  readonly isProven: boolean;
+}
+
+/** A track as it was last read. */
+interface Edge {
+  readonly entries: ReadonlyMap<string, Entry>;
+  readonly shapes: ReadonlySet<string>;
+  readonly atMs: number;
+  /** The next broadcast may use the same names. */
+  readonly untilMs: number;
+}
+
+/** All viewers' URLs of one playlist. */
+interface Title {
+  readonly key: string;
+  readonly edges: Map<string, Edge>;
+  /** Those in progress, for segments of one shape. */
+  readonly reads: Map<string, { readonly atMs: number; readonly done: Promise<Failure | undefined> }>;
+  /** Undefined once a second viewer has named it. */
+  onlyViewer: string | undefined;
+  /** The last request by which the playlist had a segment. A new one for each read would open a session at some origins. */
+  proven?: Request;
+}
+
+/**
+ * Tells which live segments belong to a track, which are complete, and which are the newest. Only the playlist says so. It is read
+ * when a viewer names a segment that it did not have.
+ */
+export class LivePlaylists {
+  readonly #parts: CachingParts & { readonly reader: PlaylistReader };
+  readonly #titles: ByteCache<{ readonly title: Title }>;
+  /** By title and address, so that no client can keep the service from reading a playlist for others. */
+  readonly #fruitless: ByteCache<{ readonly count: number; readonly atMs: number; readonly why: string }>;
+  readonly #readsByAddress = new CountMap();
+
+  constructor(parts: CachingParts & { readonly reader: PlaylistReader }) {
+    const { caches, cacheBytes } = parts;
+    const sizeOf = ({ edges }: Title) =>
+      [...edges.values()].reduce((sum, { entries }) => sum + entries.size, 1);
+    this.#parts = parts;
+    this.#titles = caches.create((7 * cacheBytes) / 8, ({ title }) => ENTRY_BYTES * sizeOf(title));
+    this.#fruitless = caches.create(cacheBytes / 8, ({ why }) => why.length);
+  }
+
+  /** Without a read. */
+  known(wanted: Wanted, watching: Watching): Entry | undefined {
+    return this.#entryIn(this.#titleOf(watching), wanted);
+  }
+
+  /** Undefined unless the playlist names it in time. */
+  async find(wanted: Wanted, watching: Watching): Promise<Entry | undefined> {
+    const { clock } = this.#parts;
+    const title = this.#titleOf(watching);
+    const known = this.#entryIn(title, wanted);
+    const key = this.#keyOf(title, watching);
+    const last = this.#fruitless.get(key);
+    if (known || (last && last.count >= FRUITLESS.most && clock.now() - last.atMs < FRUITLESS.pauseMs))
+      return known;
+    const failure = await within(clock, PATIENCE_MS, this.#search(title, wanted, watching));
+    const entry = this.#entryIn(title, wanted);
+    if (entry && title.onlyViewer === undefined) this.#fruitless.delete(key);
+    else {
+      const why = entry ? differs(watching.playlist) : (failure?.message ?? lacks(watching.playlist));
+      const count = (this.#fruitless.get(key)?.count ?? 0) + 1;
+      this.#fruitless.set(key, { count, atMs: clock.now(), why });
+    }
+    return entry;
+  }
+
+  /** Why the playlist is of no use to this viewer. Undefined if it is to others, or may still be. */
+  whyUseless(watching: Watching): string | undefined {
+    const title = this.#titleOf(watching);
+    const { count = 0, why } = this.#fruitless.get(this.#keyOf(title, watching)) ?? {};
+    const isUsed = title.onlyViewer === undefined && title.proven && this.#freshEdges(title).length > 0;
+    return count >= FRUITLESS.most && !isUsed ? why : undefined;
+  }
+
+  /** Reads an entry's track again. Resolves with what stands after that entry. */
+  async after(entry: Entry, watching: Watching): Promise<Entry[]> {
+    const title = this.#titleOf(watching);
+    const request = provenRequest(title, watching.caller) ?? { ...watching, isProven: false };
+    await this.#read(title, { ...request, segment: entry }, (track) => track === entry.track);
+    const entries = [...(title.edges.get(entry.track)?.entries.values() ?? [])];
+    const at = entries.findIndex(({ key }) => key === entry.key);
+    return at < 0 ? [] : entries.slice(at + 1);
+  }
+
+  #titleOf({ playlist, viewer }: Watching): Title {
+    const key = keyFor(this.#parts.canonical(playlist.href));
+    const create = () => ({ title: { key, edges: new Map(), reads: new Map(), onlyViewer: viewer } });
+    const { title } = ensure(this.#titles, key, create);
+    if (title.onlyViewer !== viewer) title.onlyViewer = undefined;
+    return title;
+  }
+
+  #keyOf({ key, onlyViewer }: Title, { caller }: Watching): string {
+    return `${key} ${caller.address} ${onlyViewer === undefined}`;
+  }
+
+  #freshEdges({ edges }: Title): Edge[] {
+    return [...edges.values()].filter(({ untilMs }) => this.#parts.clock.now() < untilMs);
+  }
+
+  #entryIn(title: Title, wanted: Pick<Wanted, "url" | "range">): Entry | undefined {
+    const key = entryKey(this.#parts.canonical(wanted.url.href), wanted);
+    return this.#freshEdges(title)
+      .find(({ entries }) => entries.has(key))
+      ?.entries.get(key);
+  }
+
+  /** First by the request that has worked before, then by the viewer's own. */
+  async #search(title: Title, segment: Wanted, { playlist, caller }: Watching): Promise<Failure | undefined> {
+    const allowed = this.#parts.origins.check(playlist);
+    if (allowed.type === "failed") return { ...allowed, message: `The playlist's origin ${allowed.message}` };
+    if (playlist.href.endsWith("/")) return failed("url-missing", "The page has built the playlist itself.");
+    const proven = provenRequest(title, caller);
+    if (proven) {
+      const failure = await this.#joinOrRead(title, segment, proven);
+      if (this.#entryIn(title, segment) || (!failure && proven.playlist.href === playlist.href))
+        return undefined;
+    }
+    return this.#joinOrRead(title, segment, { playlist, caller, isProven: false });
+  }
+
+  async #joinOrRead(title: Title, segment: Wanted, request: Request): Promise<Failure | undefined> {
+    const { clock, canonical } = this.#parts;
+    const { reads, edges } = title;
+    const shape = shapeOf(canonical(segment.url.href));
+    const key = `${request.isProven} ${shape}`;
+    const isFound = () => this.#entryIn(title, segment) !== undefined;
+    // The first one began before this viewer saw the segment, and either may have failed by another viewer's URL.
+    for (const isLast of [false, true]) {
+      const running = reads.get(key);
+      const leftMs = (running?.atMs ?? Number.NEGATIVE_INFINITY) + JOIN_MS - clock.now();
+      if (!running || leftMs <= 0) break;
+      const hasRead = await within(
+        clock,
+        leftMs,
+        running.done.then((failure) => !failure),
+      );
+      if (isFound() || (isLast && hasRead)) return undefined;
+    }
+    const { address, chargePlaylist } = request.caller;
+    const refusal = title.proven ? undefined : chargePlaylist?.();
+    if (refusal || this.#readsByAddress.of(address) >= MAX_READS) return refusal;
+    this.#readsByAddress.add(address);
+    let likeliest: string | undefined;
+    const isWanted = (track: string) => {
+      likeliest ??= track;
+      const { shapes, atMs = Number.NEGATIVE_INFINITY } = edges.get(track) ?? {};
+      const isOther = edges.get(likeliest)?.shapes.has(shape) && !shapes?.has(shape);
+      return !isFound() && !(isOther && clock.now() - atMs < OTHER_TRACK_MS);
+    };
+    const done: Promise<Failure | undefined> = this.#read(title, { ...request, segment }, isWanted)
+      .then((failure) => {
+        if (!failure && isFound()) title.proven = request;
+        return failure;
+      })
+      .finally(() => {
+        this.#readsByAddress.add(address, -1);
+        if (reads.get(key)?.done === done) reads.delete(key);
+      });
+    reads.set(key, { atMs: clock.now(), done });
+    return done;
+  }
+
+  /** Reads the tracks for which `isWanted` holds, the likeliest for the segment first. */
+  #read(
+    title: Title,
+    request: Request & { readonly segment: Pick<Wanted, "url"> },
+    isWanted: (track: string) => boolean,
+  ): Promise<Failure | undefined> {
+    const { reader, options, canonical } = this.#parts;
+    const { playlist, caller, segment } = request;
+    const reading = {
+      caller,
+      reader: "",
+      maxAgeMs: options.manifestMaxAgeMs,
+      maxRenditions: MAX_TITLE_RENDITIONS,
+      isWitness: true,
+      // No client can have made up a playlist that has had a segment.
+      isReserved: title.proven !== undefined,
+    };
+    return reader.use(playlist, reading, async (presentation: Presentation) => {
+      let failure: Failure | undefined;
+      for (const one of likelyTracks(presentation, segment.url, options.manifestMaxRenditions)) {
+        const track = keyFor(title.key, one.id, canonical(one.url.href));
+        if (!isWanted(track)) continue;
+        const read = await presentation.read([one]);
+        if ("type" in read) failure ??= read;
+        else if (read[0]) this.#note(title, track, liveEdge(read[0], { ...presentation, track, canonical }));
+      }
+      return failure;
+    });
+  }
+
+  #note(title: Title, track: string, entries: readonly Entry[]): void {
+    const atMs = this.#parts.clock.now();
+    const { edges } = title;
+    edges.delete(track);
+    edges.set(track, {
+      entries: new Map(entries.map((entry) => [entry.key, entry])),
+      shapes: new Set(entries.map(({ name }) => shapeOf(name))),
+      atMs,
+      untilMs: atMs + 2 * Math.max(second, ...entries.map(({ durationMs }) => durationMs)),
+    });
+    if (edges.size > MAX_TRACKS) edges.delete([...edges.keys()][0] ?? "");
+    // The cache measures only new values.
+    this.#titles.set(title.key, { title });
+  }
+}
+
+/** The origin sees the earlier viewer's request, and the limits are this caller's. */
+function provenRequest({ proven }: Title, caller: Caller): Request | undefined {
+  if (!proven) return undefined;
+  const { site, session } = proven.caller;
+  return { playlist: proven.playlist, caller: { ...caller, site, session }, isProven: true };
+}
+
+function lacks(playlist: URL): string {
+  return `${withoutQuery(playlist.href)} responds too slowly, or does not have them among its newest segments when this server reads it.`;
+}
+
+function differs(playlist: URL): string {
+  return `No other viewer has the same URL as ${withoutQuery(playlist.href)}: see --manifest-ignore-query and --manifest-ignore-path.`;
+}

@@ -1,0 +1,43 @@
+import type { CommonParts } from "./common-parts.ts";
+import { folderOf } from "./naming.ts";
+import { targetRequest } from "./origin-map.ts";
+import type { PlaylistDocuments, Reading } from "./playlist-documents.ts";
+import type { DocumentRequest, FetchDocument, Fetched } from "./presentation.ts";
+
+type Parts = CommonParts & { readonly documents: PlaylistDocuments };
+
+/**
+ * Reads playlists from the targets of `--origin-map`, and from the origin those that the map lacks. A target is never behind a
+ * CDN's cache, and needs no viewer's login. So it says nothing about who may read a playlist.
+ */
+export function mappedDocuments(reading: Reading, parts: Parts): FetchDocument {
+  const fromOrigin = parts.documents.for(reading);
+  return async (request) => (await fromMap(request, reading, parts)) ?? fromOrigin(request);
+}
+
+async function fromMap(
+  request: DocumentRequest,
+  reading: Reading,
+  parts: Parts,
+): Promise<Fetched | undefined> {
+  const { url, range, maxBytes } = request;
+  const { caller, isReserved } = reading;
+  const { mapping, rest = "" } = parts.origins.mapped(url) ?? {};
+  if (!mapping) return undefined;
+  if (mapping.type === "url") {
+    const fetch = parts.documents.for({ ...reading, caller: { ...caller, session: undefined } });
+    const found = await fetch({ ...request, ...targetRequest(mapping, rest) });
+    return found.type === "failed" ? undefined : { ...found, foundAt: url };
+  }
+  const chunks: Uint8Array[] = [];
+  const turn = { caller, lane: folderOf(url.href), isUrgent: true, isReserved, isLocal: true };
+  const file = await parts.fetcher.run(url, turn, (count) => {
+    const receive = (sizeBytes: number) => {
+      count(sizeBytes);
+      return (chunk: Uint8Array) => void chunks.push(chunk);
+    };
+    return mapping.folder.read(rest, { range, maxBytes, receive });
+  });
+  if ("type" in file) return undefined;
+  return { type: "fetched", foundAt: url, bytes: Buffer.concat(chunks), originTimeMs: Date.now() };
+}

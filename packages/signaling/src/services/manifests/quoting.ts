@@ -1,0 +1,13 @@
+const MAX_QUOTED_CHARACTERS = 200;
+
+/** Untrusted text for a message: on one line, and short. */
+export function quoted(text: string): string {
+  return JSON.stringify(
+    text.length > MAX_QUOTED_CHARACTERS ? `${text.slice(0, MAX_QUOTED_CHARACTERS)}…` : text,
+  );
+}
+
+/** For messages. Queries may contain signatures. */
+export function withoutQuery(url: string): string {
+  return quoted(url.replace(/\?.*/s, ""));
+}

@@ -1,0 +1,202 @@
+import assert from "node:assert/strict";
+import { utimesSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { TICKET_HEADER } from "#sdk/content/segment-query.ts";
+import { liveEvent, SOURCES } from "#test/support/signaling/live-event.ts";
+import { hashesIn, rightHashes, segmentBytes } from "#test/support/signaling/live-stage.ts";
+import { mediaPlaylist } from "#test/support/signaling/manifest-stage.ts";
+import { cdn, hashOf, multivariant, titleStage } from "#test/support/signaling/title-stage.ts";
+
+const numbered = (count: number, first = 0) => Array.from({ length: count }, (_, n) => `${first + n}.ts`);
+
+for (const source of SOURCES) {
+  test(`${source}: only one of a track's newest segments admits to it, whatever the files' dates`, async (t) => {
+    const { viewer, publish, folder } = await liveEvent(t, source);
+    for (const name of numbered(20)) publish(name);
+    utimesSync(join(folder, "19.ts"), 0, 0);
+    const ann = await viewer(1);
+    const outcomeOf = async (name: string) => {
+      const response = await ann.post([name]);
+      return [response.headers.has(TICKET_HEADER), hashesIn(await response.text())];
+    };
+    assert.deepEqual(await outcomeOf("2.ts"), [false, rightHashes("2.ts")]);
+    assert.deepEqual(await outcomeOf("19.ts"), [true, rightHashes("19.ts")]);
+  });
+
+  test(`${source}: channels whose segments have one pattern are two tracks`, async (t) => {
+    const { viewer, publish } = await liveEvent(t, source);
+    const watch = async (n: number, channel: string, playlist = `${channel}.m3u8`) => {
+      const one = await viewer(n, { track: "channel*.ts", playlist, signature: `?token=${channel}` });
+      assert.deepEqual(await one.ask(`${channel}100.ts`), rightHashes(`${channel}100.ts`));
+      return one;
+    };
+    const air = (number: number) => {
+      for (const channel of ["channel1", "channel2"])
+        publish(`${channel}${number}.ts`, { playlist: `${channel}.m3u8` });
+    };
+    air(100);
+    const [ann, bob] = [await watch(1, "channel2"), await watch(2, "channel2")];
+    const others = [await watch(3, "channel1"), await watch(4, "channel1", "channel2.m3u8")];
+    air(101);
+    await ann.ask("channel2101.ts");
+    assert.deepEqual(await bob.pushed(), rightHashes("channel2101.ts"));
+    for (const one of others)
+      assert.deepEqual([await one.ask("channel2101.ts"), await one.pushed()], [{}, {}]);
+  });
+
+  test(`${source}: the renditions of a multivariant playlist and of an MPD are tracks of their own`, async (t) => {
+    const { viewer, publish, write, writePlaylist } = await liveEvent(t, source);
+    const start = new Date(Date.now() - 3_600_000).toISOString();
+    const air = (n: number) => {
+      for (const id of [1, 2]) publish(`v${id}-${n}.ts`, { playlist: `r${id}.m3u8` });
+      const template = `<SegmentTemplate media="v$RepresentationID$-$Number$.ts" startNumber="0">
+        <SegmentTimeline><S t="3590" d="2" r="${n}"/></SegmentTimeline></SegmentTemplate>`;
+      writePlaylist(
+        "live.mpd",
+        `<MPD type="dynamic" availabilityStartTime="${start}"><Period start="PT0S"><AdaptationSet mimeType="video/mp4">
+        ${template}<Representation id="1"/><Representation id="2"/></AdaptationSet></Period></MPD>`,
+      );
+    };
+    write("master.m3u8", multivariant(["r1.m3u8?token=paid", "r2.m3u8?token=paid"]));
+    air(0);
+    const viewers = [];
+    for (const playlist of ["master.m3u8", "live.mpd"])
+      for (const id of [1, 1, 2]) {
+        const one = await viewer(viewers.length + 1, { playlist, track: "v*-*.ts" });
+        await one.ask(`v${id}-0.ts`);
+        viewers.push(one);
+      }
+    air(1);
+    for (const at of [0, 3]) await viewers[at]?.ask("v1-1.ts");
+    const pushed = await Promise.all(viewers.map(async (one) => "v1-1.ts" in (await one.pushed())));
+    assert.deepEqual(pushed, [true, true, false, true, true, false]);
+  });
+}
+
+test("a signature whose playlist stays at a preview admits to nothing later", async (t) => {
+  const { viewer, write, writePlaylist } = await liveEvent(t, "downloaded", {
+    gate: ({ pathname, search }, response) =>
+      pathname.endsWith("m3u8") && search === "?token=free" && response.end(mediaPlaylist(["0.ts"])),
+  });
+  const air = (n: number) => {
+    write(`${n}.ts`);
+    writePlaylist("index.m3u8", mediaPlaylist([`${n}.ts`], { sequence: n }));
+  };
+  const [ann, bob, free] = [await viewer(1), await viewer(2), await viewer(3, { signature: "?token=free" })];
+  air(0);
+  for (const one of [ann, bob, free]) await one.ask("0.ts");
+  for (const n of [100, 200, 201]) {
+    air(n);
+    await free.ask("0.ts");
+    for (const one of [ann, bob]) await one.ask(`${n}.ts`);
+  }
+  assert.deepEqual(
+    [
+      Object.keys(await bob.pushed()).at(-1),
+      Object.keys(await free.pushed()).filter((name) => name !== "0.ts"),
+    ],
+    ["201.ts", ["100.ts"]],
+  );
+});
+
+test("segments that differ only in their signatures get no hashes of each other's", async (t) => {
+  const { viewer, writePlaylist, base } = await liveEvent(t, "downloaded", {
+    gate: ({ pathname, search }, response) => pathname.endsWith(".ts") && response.end(segmentBytes(search)),
+  });
+  const [ann, bob] = [await viewer(1), await viewer(2)];
+  const hashOfPart = async (one: typeof ann, n: number) =>
+    Object.values(await one.ask("", { wanted: [{ url: `${base}part.ts?token=${n}` }] }));
+  writePlaylist("index.m3u8", mediaPlaylist([0, 1, 2].map((n) => `part.ts?token=${n}`)));
+  for (const one of [ann, bob])
+    for (const n of [0, 1, 2]) {
+      assert.deepEqual(await hashOfPart(one, n), Object.values(rightHashes(`?token=${n}`)));
+      assert.deepEqual(await one.pushed(), {});
+    }
+});
+
+test("the playlist is read once for each new segment, from the map if that has it", async (t) => {
+  for (const source of SOURCES) {
+    const { audience, publish, requests } = await liveEvent(t, source);
+    const viewers = await audience(8);
+    for (const name of numbered(3, 1)) {
+      publish(name);
+      for (const one of viewers) await one.ask(name);
+    }
+    assert.equal(requests.filter((line) => line.includes("m3u8")).length, source === "mapped" ? 0 : 3);
+  }
+});
+
+test("byte ranges of a file that grows are pushed, though the CDN names another length", async (t) => {
+  const file = segmentBytes("all.ts", 12_000);
+  const { viewer, write, writePlaylist, base } = await liveEvent(t, "mapped", {
+    gate: (_url, response, { method }) =>
+      method === "HEAD" && response.writeHead(200, { "content-length": 9000 }).end(),
+  });
+  const ask = (one: typeof ann, n: number) =>
+    one.ask("", { wanted: [{ url: `${base}all.ts`, range: { offset: 4000 * n, sizeBytes: 4000 } }] });
+  const air = (count: number) => {
+    write("all.ts", file.subarray(0, 4000 * count + 2000));
+    writePlaylist("index.m3u8", mediaPlaylist(Array(count).fill("#EXT-X-BYTERANGE:4000\nall.ts")));
+  };
+  const [ann, bob] = [await viewer(1, { track: "all.ts#*" }), await viewer(2, { track: "all.ts#*" })];
+  const released = await viewer(3, { track: "all.ts" });
+  air(1);
+  for (const one of [ann, bob, released]) await ask(one, 0);
+  air(2);
+  await ask(ann, 1);
+  assert.deepEqual(
+    [await bob.pushed(), await released.pushed()],
+    [{ "all.ts": hashOf(file.subarray(4000, 8000)) }, {}],
+  );
+});
+
+for (const [why, playlistOf, expected] of [
+  ["the origin refuses it", () => "private.m3u8", /not pushed.*private\.m3u8" responded with HTTP 404/],
+  ["it lacks the segments", () => "other.m3u8", /not pushed.*other\.m3u8" .*does not have them/],
+  [
+    "each viewer has its own",
+    (n: number) => `index.m3u8?session=${n}&`,
+    /not pushed.*No other viewer has the same URL/,
+  ],
+] as const)
+  test(`where the playlist is of no use because ${why}, viewers request their hashes, and the log says why`, async (t) => {
+    const { viewer, publish, requests, problems } = await liveEvent(t, "downloaded", { gate: () => false });
+    publish("advert.ts", { playlist: "other.m3u8" });
+    const viewers = await Promise.all([1, 2].map((n) => viewer(n, { playlist: playlistOf(n) })));
+    for (const name of numbered(12)) {
+      publish(name);
+      for (const one of viewers) assert.deepEqual(await one.ask(name), rightHashes(name));
+    }
+    assert.match(problems(), expected);
+    assert.doesNotMatch(problems(), /token=/);
+    assert.ok(
+      requests.filter((line) => line.includes("m3u8")).length <= 10,
+      "the service gives up reading it",
+    );
+  });
+
+test("one address causes few reads of playlists, whatever segments and playlists it makes up", async (t) => {
+  const options = { manifestFetchBurst: 5, manifestFetchRate: 1 };
+  const origin = await cdn(t, ({ pathname }) =>
+    pathname.endsWith("m3u8") ? mediaPlaylist(["0.ts"]) : pathname,
+  );
+  const { post } = await titleStage(t, [origin.url], options);
+  for (const viewer of ["a", "b"]) await post(["/0.ts"], { live: true, viewer, address: viewer });
+  const words = Array.from({ length: 40 }, (_, n) => "x".repeat(n + 1));
+  for (const _round of [1, 2]) {
+    await post(["/0.ts"], { live: true });
+    await Promise.all(words.map((word) => post([`/${word}.ts`], { live: true, viewer: word })));
+  }
+  assert.ok(origin.playlists().length <= 1 + 4, `${origin.playlists().length} reads`);
+  const before = origin.playlists().length;
+  for (const word of words) await post(["/1.ts"], { live: true, playlist: `/${word}.m3u8` });
+  assert.equal(origin.playlists().length - before, 5);
+});
+
+test("a viewer whom the CDN refuses while it serves others is no problem of the owner's", async (t) => {
+  const { audience, viewer, problems } = await liveEvent(t);
+  await audience(1);
+  const refused = await (await viewer(9, { signature: "?token=forged" })).post(["0.ts"]);
+  assert.deepEqual([refused.status, problems()], [502, ""]);
+});
