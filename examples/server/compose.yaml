@@ -26,12 +26,17 @@ services:
       RIVULET_SIGNAL_HOST: 127.0.0.1
       RIVULET_SIGNAL_TRUST_PROXY: loopback
       RIVULET_SIGNAL_ALLOW_ORIGINS: ${SITE:-http://localhost:8080}
+      RIVULET_SIGNAL_ORIGIN_MAP: ${VIDEO_URL:-http://localhost:8080/video/}=/srv/video
+      RIVULET_SIGNAL_POLICY_FILE: /etc/rivulet/policy.json
       RIVULET_SIGNAL_TOKEN_SECRET: ${TOKEN_SECRET:-}
       RIVULET_SIGNAL_STUN_URLS: stun:${DOMAIN:-localhost}:3478
       RIVULET_SIGNAL_STUN_ALT_PORT: ${STUN_ALT_PORT:-}
       RIVULET_SIGNAL_TURN_URLS: turn:${DOMAIN:-localhost}:3478
       RIVULET_SIGNAL_TURN_SECRET_FILE: /run/turn/secret
-    volumes: ["turn:/run/turn:ro"]
+    volumes:
+      - turn:/run/turn:ro
+      - ${VIDEO_DIR:-./video}:/srv/video:ro
+      - ../../packages/signaling/deploy/policy:/etc/rivulet:ro
 
   nginx:
     <<: *service

@@ -15,7 +15,7 @@ const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...path), "
 
 /** Makes the image that the compose file in this folder names, starts it and runs its health check. */
 async function healthyImage(context: TestContext, deploy: string): Promise<Image> {
-  const services = await composeServices(context, deploy);
+  const services = await composeServices(context, deploy, `VIDEO_DIR=${plant(context)}`);
   for (const { source } of Object.values(services).flatMap(mountsOf))
     assert.ok(!source.startsWith("/") || existsSync(source), source);
   const image = await followDockerfile(context, services["signal-1"]?.build ?? assert.fail("no build"));

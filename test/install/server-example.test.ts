@@ -30,7 +30,9 @@ async function copyOfExample(context: TestContext, variables = "") {
   );
   const { setup, signal, nginx, coturn } = await composeServices(context, join(top, EXAMPLE), variables);
   assert.ok(setup && signal && nginx && coturn);
-  for (const { source } of mountsOf(setup)) mkdirSync(resolve(top, source));
+  // As Docker does.
+  for (const { source } of [setup, signal].flatMap(mountsOf))
+    mkdirSync(resolve(top, source), { recursive: true });
 
   /** The text with the paths outside of the service's container; a named volume is a folder. */
   const outside = (service: Service, text: string) =>
@@ -103,7 +105,8 @@ test("the server example introduces clients over wss, and coturn takes the crede
   const visit = async (n: number) => {
     const client = await TestClient.connect(url, { ca, family: 4, origin: "http://localhost:8080" });
     client.send({ type: "hello", version: 1, ...identity(n) });
-    const { ice } = await client.next("welcome");
+    const { ice, manifests } = await client.next("welcome");
+    assert.deepEqual(manifests?.origins, ["http://localhost:8080"]);
     await client.announce(content);
     return { client, turn: ice?.servers.find(({ credential }) => credential) };
   };

@@ -1,9 +1,10 @@
 # Two signaling servers behind Caddy, with Redis between them and coturn beside them. Before `docker compose up`:
-#   1. enter your host names in Caddyfile, turnserver.conf and the variables below;
+#   1. enter your host names in Caddyfile, turnserver.conf and the variables below, and your video's folder in VIDEO_DIR;
 #   2. mkdir secrets && openssl rand -hex 32 > secrets/turn-secret && openssl rand -hex 32 > secrets/metrics-token
 #   3. openssl genpkey -algorithm ed25519 > secrets/manifest-key
 #   4. chmod 700 secrets && chmod 644 secrets/*  # The containers read these files as other users.
 #   5. open UDP ports 3480 to 3483, on which the servers serve STUN; coturn has 3478.
+# policy/policy.json turns peers off, or on for a share of your viewers.
 # The status page is then at https://signal.example/status. Its token is in secrets/metrics-token.
 # Tests have Compose resolve this file, but start no container.
 name: rivulet
@@ -17,6 +18,8 @@ x-signal: &signal
   restart: unless-stopped
   environment:
     RIVULET_SIGNAL_ALLOW_ORIGINS: https://www.example
+    # Your video's public URL, and where the servers read the same files to hash them.
+    RIVULET_SIGNAL_ORIGIN_MAP: https://cdn.example/video/=/srv/video
     # Caddy, and any CDN or load balancer in the Caddyfile. Caddy drops X-Forwarded-For from other sources, and only Caddy
     # reaches these servers.
     RIVULET_SIGNAL_TRUST_PROXY: "2"
@@ -24,7 +27,7 @@ x-signal: &signal
     RIVULET_SIGNAL_TURN_URLS: turn:turn.example:3478?transport=udp turn:turn.example:3478?transport=tcp
     RIVULET_SIGNAL_TURN_SECRET_FILE: /run/secrets/turn-secret
     RIVULET_SIGNAL_METRICS_TOKEN_FILE: /run/secrets/metrics-token
-    # With RIVULET_SIGNAL_ORIGINS, both servers sign with this key, so that pages can pin it as `manifestKey`.
+    # Both servers sign hashes with this key, and accept each other's tickets for live streams by it.
     RIVULET_SIGNAL_MANIFEST_KEY_FILE: /run/secrets/manifest-key
     RIVULET_SIGNAL_POLICY_FILE: /etc/rivulet/policy.json
     RIVULET_SIGNAL_DRAIN_MS: "10000"
@@ -34,7 +37,8 @@ x-signal: &signal
   stop_grace_period: 30s
   read_only: true
   volumes:
-    # With RIVULET_SIGNAL_ORIGINS, the manifest service keeps its hashes here.
+    - ${VIDEO_DIR:-/srv/video}:/srv/video:ro
+    # The manifest service keeps the hashes of what it has downloaded here.
     - hashes:/home/node
     # The folder, because a mounted file does not follow an editor's rename.
     - ./policy:/etc/rivulet:ro

@@ -1,9 +1,10 @@
 # Two signaling servers behind an ingress. Tests submit this file to a real API server, but start no pod.
-# Enter your image, host names and TLS secret below, then:
+# Enter your image, host names, TLS secret and the volume claim of your video below, then:
 #   openssl genpkey -algorithm ed25519 -out manifest-key && openssl rand -hex 32 > metrics-token
 #   echo redis://redis.example > redis-url
 #   kubectl create secret generic rivulet-signal --from-file=manifest-key --from-file=metrics-token --from-file=redis-url
 #   kubectl apply -f kubernetes.yaml
+# `kubectl edit configmap rivulet-policy` then turns peers off, or on for a share of your viewers. Pods see that in about a minute.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: rivulet-signal }
@@ -26,8 +27,10 @@ spec:
           image: registry.example/rivulet-signal
           env:
             - { name: RIVULET_SIGNAL_ALLOW_ORIGINS, value: "https://www.example" }
-            # Turns the manifest service on.
-            #- { name: RIVULET_SIGNAL_ORIGINS, value: "https://cdn.example" }
+            # Your video's public URL, and where the servers read the same files to hash them. For a bucket, write
+            # s3://BUCKET/PATH after the =, add the AWS_ variables, and remove the volume `video`.
+            - { name: RIVULET_SIGNAL_ORIGIN_MAP, value: "https://cdn.example/video/=/srv/video" }
+            - { name: RIVULET_SIGNAL_POLICY_FILE, value: /etc/rivulet-policy/policy.json }
             - { name: RIVULET_SIGNAL_TRUST_PROXY, value: private }
             - { name: RIVULET_SIGNAL_STUN_PORT, value: "3478" }
             # A name for the address of the service rivulet-stun.
@@ -38,6 +41,9 @@ spec:
           ports: [{ containerPort: 8787 }, { containerPort: 3478, protocol: UDP }]
           volumeMounts:
             - { name: secrets, mountPath: /etc/rivulet, readOnly: true }
+            # The folder, because a subPath does not follow changes.
+            - { name: policy, mountPath: /etc/rivulet-policy, readOnly: true }
+            - { name: video, mountPath: /srv/video, readOnly: true }
             - { name: hashes, mountPath: /home/node }
           securityContext:
             { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
@@ -45,10 +51,20 @@ spec:
           livenessProbe: { httpGet: { path: /healthz, port: 8787 } }
           # New clients are still routed to a pod for a moment after it was told to stop.
           lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
-      volumes: [{ name: secrets, secret: { secretName: rivulet-signal } }]
+      volumes:
+        - { name: secrets, secret: { secretName: rivulet-signal } }
+        - { name: policy, configMap: { name: rivulet-policy } }
+        - { name: video, persistentVolumeClaim: { claimName: video, readOnly: true } }
   volumeClaimTemplates:
     - metadata: { name: hashes }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: rivulet-policy }
+data:
+  policy.json: |
+    { "*": { "mode": "on" } }
 ---
 apiVersion: v1
 kind: Service

@@ -19,6 +19,7 @@ const TOKEN = randomUUID();
 const COLLECTIONS: Readonly<Record<string, string>> = {
   Namespace: "/api/v1/namespaces",
   StatefulSet: "/apis/apps/v1/namespaces/site/statefulsets",
+  ConfigMap: "/api/v1/namespaces/site/configmaps",
   Service: "/api/v1/namespaces/site/services",
   Ingress: "/apis/networking.k8s.io/v1/namespaces/site/ingresses",
 };
@@ -90,13 +91,19 @@ async function create(yaml: string) {
 
 test("Kubernetes accepts the pods under its restricted profile, and the server their variables", async () => {
   await assert.rejects(create(statefulSet.replace("fsGroup", "fsGruop")), /unknown field/);
-  const { spec } = await create(statefulSet.replace("#- {", "- {"));
+  const { spec } = await create(statefulSet);
   const variables: { name: string; value: string }[] = spec.template.spec.containers[0].env;
   const env = Object.fromEntries(variables.map(({ name, value }) => [name, value]));
   const readFile = (path: string) => Buffer.from(path.endsWith("url") ? "redis://redis.example" : TOKEN);
   const command = readCommand({ args: [], env, readFile });
   assert.equal(command.type, "run");
-  assert.ok(command.options.manifestKeyFile);
+  const { manifestKeyFile, policyFile, originMap = [] } = command.options;
+  const mounts: { mountPath: string }[] = spec.template.spec.containers[0].volumeMounts;
+  for (const path of [manifestKeyFile, policyFile, `${originMap[0]?.split("=")[1]}/`])
+    assert.ok(
+      mounts.some(({ mountPath }) => path?.startsWith(`${mountPath}/`)),
+      path,
+    );
 });
 
 test("Kubernetes accepts the services and the ingress, which send manifest requests to one pod", async () => {

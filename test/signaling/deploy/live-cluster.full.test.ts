@@ -46,13 +46,13 @@ test("behind the nginx recipe, two processes with Redis divide a live audience, 
   const viewers = [];
   for (let n = 1; n <= 12; n++)
     viewers.push(await liveViewer(t, proxy.url.replace("http", "ws"), { base: site.base, n }));
-  site.write("0.ts");
+  site.publish("0.ts");
   for (const viewer of viewers) await viewer.ask("0.ts");
 
   const before = servers.map(bytesReadBy);
   for (let n = 1; n <= SEGMENTS; n++) {
     const name = `${n}.ts`;
-    site.write(name, { bytes: segmentBytes(name, SEGMENT_BYTES) });
+    site.publish(name, { bytes: segmentBytes(name, SEGMENT_BYTES) });
     const [hashes] = await Promise.all(viewers.slice(0, 6).map((viewer) => viewer.ask(name)));
     for (const viewer of viewers.slice(6))
       await waitFor(async () => (await viewer.pushed())[name] === hashes?.[name]);

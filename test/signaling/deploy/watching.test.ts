@@ -91,6 +91,7 @@ test("every variable of the examples is an option, and its value one that is tak
   const command = readCommand({ args: [], env, readFile: () => Buffer.from("secret\n") });
   assert.equal(command.type, "run");
   assert.ok(command.options.manifestKeyFile, "both servers sign with one key");
+  assert.ok(command.options.policyFile && command.options.originMap?.length, "it is the README's set-up");
   for (const [name] of deploy("nginx.conf").matchAll(/RIVULET_SIGNAL_\w+/g)) {
     assert.doesNotThrow(
       () => readCommand({ args: [], env: { [name]: "" }, readFile: () => Buffer.of() }),
