@@ -10,7 +10,7 @@ const MAX_RECOVERY_TRIES = 45;
 const NEWCOMERS = 250;
 const UNFINISHED_BODIES = 500;
 const USAGE =
-  "npm run bench -- audience [--viewers 5000] [--processes 1] [--seconds 30] [--rate 500] [--signed]";
+  "npm run bench -- audience [--viewers 5000] [--processes 1] [--seconds 30] [--rate 500] [--signed] [--parts] [--unlisted]";
 
 const setup = readArguments(() => {
   const text = (value: string) => ({ type: "string", default: value }) as const;
@@ -21,6 +21,8 @@ const setup = readArguments(() => {
       seconds: text("30"),
       rate: text("500"),
       signed: { type: "boolean" },
+      parts: { type: "boolean" },
+      unlisted: { type: "boolean" },
     },
   });
   return {
@@ -29,6 +31,8 @@ const setup = readArguments(() => {
     seconds: positiveInteger(values.seconds),
     arrivalsPerSecond: positiveInteger(values.rate),
     isSigned: values.signed === true,
+    hasParts: values.parts === true,
+    isUnlisted: values.unlisted === true,
   };
 }, USAGE);
 
@@ -44,7 +48,14 @@ const event = await startEvent(setup);
 try {
   const arrivalSeconds = setup.viewers / setup.arrivalsPerSecond;
   event.crowd.arrive(setup.viewers, arrivalSeconds * 1000);
-  note({ arrivalSeconds, allInSeconds: await event.allIn() });
+  const allInSeconds = await event.allIn();
+  const { requests, inTime, segments } = event.crowd.counts;
+  note({
+    arrivalSeconds,
+    allInSeconds,
+    requestsPerJoin: requests / setup.viewers,
+    hashesInTimeWhileJoining: inTime / segments,
+  });
   await pause(SETTLE_MS);
   const steady = await event.measure(setup.seconds);
   note({

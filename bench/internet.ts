@@ -42,6 +42,7 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
   "low-latency": {
     lowLatency: (stage) => lowLatencyRound(stage, "rivulet"),
     eagerLowLatency: (stage) => lowLatencyRound(stage, "rivulet", { isEager: true }),
+    mappedLowLatency: (stage) => lowLatencyRound(stage, "mapped"),
     plainLowLatency: (stage) => lowLatencyRound(stage, "plain"),
   },
   office: {

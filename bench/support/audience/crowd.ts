@@ -2,7 +2,7 @@ import { createSocket, type Socket } from "node:dgram";
 import { Agent } from "node:http";
 import { seededRandom } from "@rivulet/sdk/protocol";
 import { bindingRequest } from "../../../test/support/signaling/stun-client.ts";
-import { type Audience, SEGMENT_MS, Viewer } from "./viewer.ts";
+import { type Audience, Viewer } from "./viewer.ts";
 
 const TICK_MS = 5;
 /** Chromium repeats its request every 10 s for each of a viewer's 12 connections. */
@@ -26,7 +26,7 @@ export class Crowd {
   #stunOwed = 0;
 
   constructor(
-    stream: Pick<Audience, "ports" | "folder" | "isSigned" | "segmentBytes">,
+    stream: Pick<Audience, "ports" | "folder" | "isSigned" | "packager">,
     stunPorts: readonly number[],
   ) {
     const agent = new Agent({ keepAlive: true, maxSockets: 256 });
@@ -57,7 +57,7 @@ export class Crowd {
   /** Each player reloads the playlist at its own time. */
   play(segment: number): void {
     for (const [n, viewer] of this.viewers.entries())
-      this.#later((this.#phases[n] ?? 0) * SEGMENT_MS, () => viewer.play(segment));
+      this.#later((this.#phases[n] ?? 0) * this.#audience.packager.spreadMs, () => viewer.play(segment));
   }
 
   leave(): void {

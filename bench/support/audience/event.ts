@@ -1,6 +1,6 @@
-import { generateKeyPairSync, randomBytes } from "node:crypto";
+import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -12,11 +12,9 @@ import { sum } from "../results.ts";
 import { cpuTimeMs, peakRssBytes } from "../signaling/process-stat.ts";
 import { startServer, type TestServer } from "../signaling/servers.ts";
 import { Crowd } from "./crowd.ts";
-import { SEGMENT_MS, SITE } from "./viewer.ts";
+import { Packager } from "./packager.ts";
+import { SITE } from "./viewer.ts";
 
-/** 5 Mbit/s. */
-const SEGMENT_BYTES = 1_250_000;
-const KEPT_SEGMENTS = 30;
 /** With signed URLs, the CDN asks the site's backend. */
 const CDN_MS = { plain: 20, signed: 120 };
 export const HEAP_MB = 256;
@@ -27,10 +25,14 @@ export interface EventSetup {
   readonly viewers: number;
   readonly processes: number;
   readonly isSigned: boolean;
+  /** LL-HLS. */
+  readonly hasParts?: boolean;
+  /** The server finds no playlist, so it pushes nothing. */
+  readonly isUnlisted?: boolean;
 }
 
 /** The README's set-up for a live stream: a packager's folder, a CDN, and the built server, which is full with these viewers. */
-export async function startEvent({ viewers, processes, isSigned }: EventSetup) {
+export async function startEvent({ viewers, processes, isSigned, ...stream }: EventSetup) {
   const home = mkdtempSync(join(tmpdir(), "rivulet-event-"));
   const [video, keyFile] = [join(home, "video"), join(home, "key.pem")];
   mkdirSync(video);
@@ -64,16 +66,10 @@ export async function startEvent({ viewers, processes, isSigned }: EventSetup) {
     stunPorts.push(await freePort());
     servers.push(await start(n));
   }
-  const crowd = new Crowd({ ports, folder, isSigned, segmentBytes: SEGMENT_BYTES }, stunPorts);
-  let next = 0;
+  const packager = new Packager(video, stream);
+  const crowd = new Crowd({ ports, folder, isSigned, packager }, stunPorts);
   let isOnAir = true;
-  const packager = setInterval(() => {
-    if (!isOnAir) return;
-    writeFileSync(join(video, "next"), randomBytes(SEGMENT_BYTES));
-    renameSync(join(video, "next"), join(video, `${next}.ts`));
-    rmSync(join(video, `${next - KEPT_SEGMENTS}.ts`), { force: true });
-    crowd.play(next++);
-  }, SEGMENT_MS);
+  const timer = setInterval(() => isOnAir && crowd.play(packager.publish()), packager.durationMs);
   const look = () => ({
     ...crowd.counts,
     cdnRequests,
@@ -135,7 +131,7 @@ export async function startEvent({ viewers, processes, isSigned }: EventSetup) {
       };
     },
     async stop(): Promise<void> {
-      clearInterval(packager);
+      clearInterval(timer);
       crowd.leave();
       await Promise.all(servers.map((server) => server.kill()));
       await redis?.stop();

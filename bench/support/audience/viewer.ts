@@ -5,9 +5,9 @@ import { contentNo, identity } from "../../../test/support/signaling/identities.
 import { addressNo, signalsOf } from "../capacity/viewer-messages.ts";
 import { FrameSocket } from "../signaling/frame-socket.ts";
 import { textFrame } from "../signaling/frames.ts";
+import { type Packager, SEGMENT_BYTES } from "./packager.ts";
 
 export const SITE = "https://www.example";
-export const SEGMENT_MS = 2000;
 /** A page waits for hashes for a quarter of its buffer. */
 const WAIT_MS = 1000;
 const DIALS = 8;
@@ -25,7 +25,7 @@ export interface Audience {
   /** The URL of the segments' folder. */
   readonly folder: string;
   readonly isSigned: boolean;
-  readonly segmentBytes: number;
+  readonly packager: Packager;
   /** A proxy's connections. */
   readonly agent: Agent;
   readonly random: Random;
@@ -47,7 +47,7 @@ export class Viewer {
   #listed = -1;
   #oneIn = 0;
   #ticket: string | undefined;
-  #awaited: { readonly segment: number; readonly untilMs: number } | undefined;
+  #awaited: { readonly segment: number; readonly untilMs: number }[] = [];
   #unreportedBytes = 0;
   #isRequesting = false;
   #hasLeft = false;
@@ -60,12 +60,12 @@ export class Viewer {
 
   /** Its player has found this segment in the playlist. */
   play(segment: number): void {
-    const { counts, random, segmentBytes } = this.#audience;
+    const { counts, random, packager } = this.#audience;
     if (!this.isIn) return;
     counts.segments++;
-    this.#unreportedBytes += segmentBytes;
+    this.#unreportedBytes += packager.sizeBytes;
     if (this.#listed >= segment) return void counts.inTime++;
-    this.#awaited = { segment, untilMs: performance.now() + WAIT_MS };
+    this.#awaited.push({ segment, untilMs: performance.now() + WAIT_MS });
     if (this.#isRequesting) return;
     if (random.next() * this.#oneIn < 1) this.#request(segment);
     else this.#oneIn >>= 3;
@@ -136,11 +136,11 @@ export class Viewer {
         group: "peers",
         sequence: sequence++,
         title: "cdn.example/live/index.m3u8",
-        originBytes: { "too-slow": this.#audience.segmentBytes },
-        originDecodedBytes: this.#audience.segmentBytes,
-        peerBytes: 6 * this.#audience.segmentBytes,
+        originBytes: { "too-slow": SEGMENT_BYTES },
+        originDecodedBytes: SEGMENT_BYTES,
+        peerBytes: 6 * SEGMENT_BYTES,
         storeBytes: 0,
-        uploadedBytes: 6 * this.#audience.segmentBytes,
+        uploadedBytes: 6 * SEGMENT_BYTES,
         wastedBytes: 0,
         dials: 0,
         dialsOpened: 0,
@@ -225,13 +225,11 @@ export class Viewer {
   #list(text: string): void {
     const [, segment = -1] = /\/(\d+)\.ts[^{]*root/.exec(text) ?? [];
     this.#listed = Math.max(this.#listed, Number(segment));
-    if (!this.#awaited) return;
-    if (this.#listed < this.#awaited.segment) {
-      if (this.#oneIn === 1 && !this.#isRequesting && performance.now() < this.#awaited.untilMs)
-        this.#request(this.#awaited.segment);
-      return;
-    }
-    this.#audience.counts.inTime += Number(performance.now() <= this.#awaited.untilMs);
-    this.#awaited = undefined;
+    const now = performance.now();
+    const awaited = this.#awaited.filter(({ untilMs }) => now <= untilMs);
+    this.#awaited = awaited.filter((one) => one.segment > this.#listed);
+    this.#audience.counts.inTime += awaited.length - this.#awaited.length;
+    const [next] = this.#awaited;
+    if (next && this.#oneIn === 1 && !this.#isRequesting) this.#request(next.segment);
   }
 }

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { startEvent } from "../audience/event.ts";
-import { SEGMENT_MS } from "../audience/viewer.ts";
+import { SEGMENT_MS } from "../audience/packager.ts";
 import type { Assumptions } from "./assumptions.ts";
 
 /** Fewer than the process takes in at full speed. */

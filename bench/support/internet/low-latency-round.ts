@@ -21,10 +21,10 @@ const TRAILING_PARTS = 12;
 /** Viewers watch LL-HLS at its live edge; only segments begun after all have joined count, as parts or as a whole. */
 export async function lowLatencyRound(
   stage: InternetStage,
-  player: "rivulet" | "plain",
+  player: "rivulet" | "mapped" | "plain",
   { isEager = false } = {},
 ): Promise<Measurements> {
-  const folder = stage.site.newFolder();
+  const folder = stage.site.newFolder(player === "mapped");
   const directory = join(stage.site.root, folder);
   const { files, segments } = await openMedia(PARTS);
   const parts = (segments.get("main") ?? []).flatMap((name) => files.get(name) ?? []);
