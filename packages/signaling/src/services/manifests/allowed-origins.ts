@@ -3,6 +3,7 @@ import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { Mapped, Mapping } from "./origin-map.ts";
 import { quoted } from "./quoting.ts";
+import { stripQuery } from "./strip-query.ts";
 
 /** The operator's allowlist against SSRF. Nothing else is ever fetched. */
 export class AllowedOrigins {
@@ -55,7 +56,7 @@ export class AllowedOrigins {
     if (mayLeaveFolder(url.pathname)) return undefined;
     const name = this.#canonical(url.href);
     // Removing an ignored part can form a `..`.
-    if (mayLeaveFolder(name.replace(/\?.*/s, ""))) return undefined;
+    if (mayLeaveFolder(stripQuery(name))) return undefined;
     const at = this.#canonicalPrefixes.findIndex((prefix) => name.startsWith(prefix));
     const mapping = this.#mappings[at];
     return mapping && { mapping, rest: name.slice(this.#canonicalPrefixes[at]?.length) };

@@ -2,6 +2,7 @@ import { unescape as percentDecoded } from "node:querystring";
 import { AwsV4Signer } from "aws4fetch";
 import { webOrigin } from "../../config/option-kinds.ts";
 import { badOption } from "../../config/option-names.ts";
+import { stripQuery } from "./strip-query.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -46,8 +47,7 @@ export function openBucket(
 /** An object's path for a percent-encoded one. Without the query, by which a client could have other calls of S3's API signed. */
 export function objectPath(rest: string): string {
   return encoded(
-    rest
-      .replace(/\?.*/s, "")
+    stripQuery(rest)
       .split("/")
       .map((name) => percentDecoded(name)),
   );

@@ -2,6 +2,7 @@ import { unescape as percentDecoded } from "node:querystring";
 import { pieceBytesFor } from "@rivulet/sdk/content";
 import { type Failure, failed } from "./failure.ts";
 import { withoutQuery } from "./quoting.ts";
+import { stripQuery } from "./strip-query.ts";
 
 /*
  * A hash discloses its bytes to whoever can guess them, and overlapping ranges disclose a file byte by byte. So the service
@@ -31,7 +32,7 @@ export const MAX_SHORT_TEXT_BYTES = 16 * 1024;
 
 /** Set for a dotfile or a key, and for a playlist that is named as a segment. `path`: percent-encoded. */
 export function privateName(path: string, isSegment: boolean): Failure | undefined {
-  const plain = percentDecoded(percentDecoded(path.replace(/\?.*/s, "")));
+  const plain = percentDecoded(percentDecoded(stripQuery(path)));
   if (!DOTFILE.test(plain) && !KEY.test(plain) && !(isSegment && PLAYLIST.test(plain))) return undefined;
   return failed(
     "resource-withheld",
@@ -44,7 +45,7 @@ export function privateName(path: string, isSegment: boolean): Failure | undefin
  * `mayBeText`: the name is enough, because the hash is of a whole file that is too long to guess.
  */
 export function notMedia(start: Buffer, name: string, mayBeText = false): Failure | undefined {
-  const path = name.replace(/\?.*/s, "");
+  const path = stripQuery(name);
   if (start.length === 0 || SUBTITLES.test(start.toString()) || isContainer(start)) return undefined;
   const isText = start.every((byte) => byte >= 0x20 || (byte >= 0x09 && byte <= 0x0d));
   if (MEDIA.test(path) && (mayBeText || !isText)) return undefined;

@@ -6,6 +6,7 @@ import { privateName } from "./disclosure.ts";
 import { type Failure, failed } from "./failure.ts";
 import { type FileStats, FolderThread, HUNG } from "./folder-thread.ts";
 import { quoted } from "./quoting.ts";
+import { stripQuery } from "./strip-query.ts";
 
 /** The main thread hashes so much at a time. */
 const CHUNK_BYTES = MIB;
@@ -47,7 +48,7 @@ export class MappedFolder {
 
   /** Reads a file, or as much of a byte range as it has. Never rejects. */
   async read(rest: string, { range, maxBytes, receive }: FileRead): Promise<FileStats | Failure> {
-    const name = quoted(fileName(rest));
+    const name = quoted(stripQuery(rest));
     try {
       // The folder itself may be a link that a deployment switches.
       const [root = "", path = ""] = await this.#thread.call("realpaths", this.#path, this.#pathOf(rest));
@@ -93,18 +94,13 @@ export class MappedFolder {
   }
 
   #pathOf(rest: string): string {
-    return join(this.#path, decodeURIComponent(fileName(rest)));
+    return join(this.#path, decodeURIComponent(stripQuery(rest)));
   }
-}
-
-/** A query is ignored. */
-export function fileName(rest: string): string {
-  return rest.replace(/\?.*/s, "");
 }
 
 export function notInFolder(rest: string, why: string): Failure {
   return failed(
     "origin-map-mismatch",
-    `${quoted(fileName(rest))} ${why} in the folder of --origin-map. Check its prefix and target.`,
+    `${quoted(stripQuery(rest))} ${why} in the folder of --origin-map. Check its prefix and target.`,
   );
 }

@@ -2,7 +2,7 @@ import { minute, second } from "@rivulet/sdk/protocol";
 import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Lookup } from "./digest-source.ts";
 import { type Failure, failed, isOfOrigin } from "./failure.ts";
-import { fileName, notInFolder } from "./mapped-folder.ts";
+import { notInFolder } from "./mapped-folder.ts";
 import { folderOf } from "./naming.ts";
 import { accept } from "./origin-habits.ts";
 import type { Mapped, Mapping } from "./origin-map.ts";
@@ -10,6 +10,7 @@ import { isSameDigest } from "./piece-digest.ts";
 import { quoted, withoutQuery } from "./quoting.ts";
 import type { ResponseHead } from "./response-head.ts";
 import { MAX_JOINS } from "./shared-work.ts";
+import { stripQuery } from "./strip-query.ts";
 import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
 
 /** A copy by rsync or on NFS lags behind the CDN. A live segment may take this long to appear, within a request's 2 s. */
@@ -116,7 +117,7 @@ export class MappedVersions {
     const { via, folder, waiters } = lookup;
     const isFolder = mapped.mapping.type === "folder";
     // A query makes no other file of one in a folder.
-    const id = isFolder ? idOf({ ...lookup, name: fileName(lookup.name) }) : lookup.id;
+    const id = isFolder ? idOf({ ...lookup, name: stripQuery(lookup.name) }) : lookup.id;
     for (let joins = 0; joins < MAX_JOINS; joins++) {
       const [known] = versions.get(id) ?? [];
       if (known && isFolder && (await this.isCurrent(mapped, known))) return known;
@@ -184,7 +185,7 @@ export class MappedVersions {
 }
 
 function pathOf({ mapping, rest }: Mapped): string {
-  return mapping.prefix + fileName(rest);
+  return mapping.prefix + stripQuery(rest);
 }
 
 function notYet(name: string): Failure {

@@ -3,6 +3,7 @@ import { LRUCache } from "lru-cache";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import { ensure } from "../../maps.ts";
+import { stripQuery } from "./strip-query.ts";
 
 export type NamingOptions = Pick<ManifestOptions, "manifestIgnoreQuery" | "manifestIgnorePath">;
 
@@ -25,7 +26,7 @@ export function canonicalizer(options: NamingOptions): (url: string) => string {
   const recent = new LRUCache<string, string>({ max: RECENT_URLS });
   // An ignored part such as `1%2F..%2Fuploads` would give another folder's file this name.
   const canonical = (url: string) =>
-    (ignorePath.length > 0 && !mayLeaveFolder(url.replace(/\?.*/s, "")) ? byRules : byQuery)(url);
+    (ignorePath.length > 0 && !mayLeaveFolder(stripQuery(url)) ? byRules : byQuery)(url);
   return (url) => ensure(recent, url, () => canonical(url));
 }
 
@@ -52,6 +53,6 @@ export function naming(segments: readonly Located[], options: NamingOptions): (s
 }
 
 export function folderOf(url: string): string {
-  const path = url.replace(/\?.*/s, "");
+  const path = stripQuery(url);
   return path.slice(0, path.lastIndexOf("/") + 1);
 }

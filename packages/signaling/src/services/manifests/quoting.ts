@@ -1,3 +1,5 @@
+import { stripQuery } from "./strip-query.ts";
+
 const MAX_QUOTED_CHARACTERS = 200;
 
 /** Untrusted text for a message: on one line, and short. */
@@ -9,5 +11,5 @@ export function quoted(text: string): string {
 
 /** For messages. Queries may contain signatures. */
 export function withoutQuery(url: string): string {
-  return quoted(url.replace(/\?.*/s, ""));
+  return quoted(stripQuery(url));
 }

@@ -1,0 +1,4 @@
+/** A URL or a path up to its `?`. */
+export function stripQuery(url: string): string {
+  return url.replace(/\?.*/s, "");
+}
