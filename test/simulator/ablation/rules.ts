@@ -304,7 +304,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
   },
   UplinkPacer: {
     "upload-pacing": ["peers/uplink.ts", "«epoch.minDelayMs > QUEUE_MS»", "false", "hd-ten", "evening"],
-    "tolerate-far-peers": ["handlers/uplink-probes.ts", "- «toleratedMs»)", "0", "lossy-event"],
+    "tolerate-far-peers": ["handlers/uplink-probes.ts", "- «toleratedMs»;", "0", "lossy-event"],
     "follow-longer-route": ["handlers/uplink-probes.ts", "«uplink.isDelayForeign»", "false"],
     "remember-peak": [
       "peers/uplink.ts",

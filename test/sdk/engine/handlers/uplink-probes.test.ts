@@ -65,3 +65,11 @@ test("a distant peer's pongs may be a round trip late", () => {
 test("an engine that does not pace sends no such pings", () => {
   assert.equal(upload(() => 30, 2, { uplinkFreeBytesPerSecond: 0 }).pings, 0);
 });
+
+test("the only receiver's pongs may be as late as its own downloads make them", () => {
+  const { rates } = upload((second) => (second < 2 ? 30 : 110), 10);
+  assert.ok(
+    rates.every((rate) => rate > 800_000),
+    `${rates}`,
+  );
+});

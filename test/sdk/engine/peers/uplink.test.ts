@@ -100,3 +100,19 @@ test("a rate so low that large chunks are seconds apart still recovers", () => {
     `${allowance(39_000)} ${allowance(119_000)}`,
   );
 });
+
+test("a rate is measured anew after ten seconds without an upload, but not after a short pause", () => {
+  const allowanceAfter = (pauseMs: number) => {
+    const uplink = new UplinkEstimate(UNPACED);
+    for (let now = 0; now < 300; now += 100) {
+      uplink.sent(CHUNK, now);
+      uplink.delayed({ at: now, bytes: uplink.sentBytes }, 200, now + 50);
+    }
+    // A new peer's first ping precedes its first chunk.
+    uplink.delayed({ at: 200 + pauseMs, bytes: uplink.sentBytes }, 0, 200 + pauseMs);
+    uplink.sent(CHUNK, 200 + pauseMs);
+    return uplink.allowance;
+  };
+  assert.ok(allowanceAfter(5000) < UNPACED);
+  assert.equal(allowanceAfter(11_000), Infinity);
+});

@@ -14,6 +14,12 @@ const FAR_ROUND_TRIPS = 2;
 /** The base round trip may have been measured behind a queue. */
 const MAX_TOLERATED_MS = 200;
 
+/**
+ * A receiver that loads a file from the origin too has a queue on its own downlink, which delays pings as ours would. If it is the
+ * only receiver, its request window keeps our queue short anyway.
+ */
+const RECEIVER_QUEUE_MS = 50;
+
 /** Call before a chunk is sent, so that the ping does not wait behind it. */
 export function probeIfDue(state: EngineState, peer: Peer): void {
   const { now, probedAt } = state;
@@ -29,6 +35,14 @@ export function probe(state: EngineState, peer: Peer): void {
   send(state, peer.id, { type: "ping", handle: 0, request });
 }
 
+/** Never on a viewer's page, whose own requests must not wait behind its uploads. */
+function isOnlyReceiver({ peers, contents, now }: EngineState, peer: Peer): boolean {
+  return (
+    [...contents.values()].every(({ playing }) => !playing) &&
+    [...peers.values()].every((other) => other === peer || other.sent.rate(now) === 0)
+  );
+}
+
 export function onPong(state: EngineState, peer: Peer, request: number): void {
   const { now, uplink, bucket, options } = state;
   const { probe } = peer;
@@ -40,7 +54,8 @@ export function onPong(state: EngineState, peer: Peer, request: number): void {
     MAX_TOLERATED_MS,
     FAR_ROUND_TRIPS * Math.max(0, peer.baseRoundTripMs - NEAR_MS),
   );
-  uplink.delayed(probe, Math.max(0, roundTripMs - peer.baseRoundTripMs - toleratedMs), now);
+  const queueMs = roundTripMs - peer.baseRoundTripMs - toleratedMs;
+  uplink.delayed(probe, Math.max(0, queueMs - (isOnlyReceiver(state, peer) ? RECEIVER_QUEUE_MS : 0)), now);
   bucket.limit(Math.min(options.uploadBytesPerSecond, uplink.allowance), now);
   state.serveAt = 0;
 }

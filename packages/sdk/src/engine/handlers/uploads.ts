@@ -336,10 +336,10 @@ function hasWhatWeNeed(state: EngineState, peer: Peer): boolean {
     const theirs = peer.remote(content)?.have;
     if (!theirs || transfer.complete) continue;
     const { pieces, wants } = transfer;
-    // A viewer needs neither other renditions nor what it has already seen.
+    // A viewer needs neither other renditions nor what it has already seen, and a site's visitor not all of the site.
     const isViewer = wants.playing || viewing !== undefined;
     for (const piece of isViewer ? wants.heads().keys() : theirs)
-      if (theirs.has(piece) && !pieces.have.has(piece)) return true;
+      if (theirs.has(piece) && !pieces.have.has(piece) && wants.covers(piece)) return true;
   }
   return false;
 }

@@ -27,6 +27,8 @@ const KEPT_SHARE = 0.6;
 const RESUMED_SHARE = 0.8;
 /** After this long without an upload, the queue counts as empty. */
 const IDLE_MS = second / 2;
+/** After this long without one, the rate is measured anew. Pings also wait behind the page's own downloads, which may have ended since. */
+const STALE_MS = 10 * second;
 const ASSUMED_BYTES_PER_SECOND = 1_000_000;
 
 /** A point in the stream of uploads: a time, and all bytes before it. */
@@ -63,6 +65,7 @@ export class UplinkEstimate {
   #decreases = 0;
   /** Until when the uplink is known to be in use. */
   #busyAt = Number.NEGATIVE_INFINITY;
+  #sentAt = Number.NEGATIVE_INFINITY;
   /** Undefined before the first upload. */
   #epoch: Epoch | undefined;
 
@@ -95,6 +98,8 @@ export class UplinkEstimate {
 
   /** Call after the ping that precedes these bytes, if there is one. */
   sent(bytes: number, now: number): void {
+    if (now > this.#sentAt + STALE_MS) this.#rate = this.#unpacedRate;
+    this.#sentAt = now;
     if (!this.#epoch || now > this.#busyAt + IDLE_MS)
       this.#epoch = newEpoch(now, { at: now, bytes: this.sentBytes });
     this.#busyAt = Math.max(this.#busyAt, now);
