@@ -76,7 +76,7 @@ export async function buildScripts(outDir) {
     write(modules(EARLY)),
     write(modules(LATE)),
     write([
-      ...classic(PLAYER_SCRIPTS),
+      ...classic({ ...PLAYER_SCRIPTS, "rivulet-early": `${SDK}/entries/early-script.ts` }),
       // Classic, so that a site's own Service Worker can import it.
       ...classic({ "rivulet-sw": `${SDK}/site/service-worker/service-worker.ts`, ...ROOM_SCRIPTS }),
     ]),

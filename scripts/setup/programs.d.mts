@@ -6,6 +6,7 @@ export type ProgramName =
   | "webkit"
   | "xvfb"
   | "ffmpeg"
+  | "emcc"
   | "redis-server"
   | "turnserver"
   | "nginx"

@@ -57,6 +57,13 @@ const PROGRAMS = {
     debianPackage: "ffmpeg",
     versionFlag: "-version",
   },
+  emcc: {
+    env: "EMCC_PATH",
+    names: ["emcc"],
+    elsewhere: [],
+    debianPackage: "emscripten",
+    versionFlag: "--version",
+  },
   "redis-server": {
     env: "REDIS_SERVER_PATH",
     names: ["redis-server"],

@@ -23,15 +23,16 @@ for (const [visit, { scripts, budget }] of Object.entries(VISITS))
     assert.ok(bytes <= budget, `There are ${bytes} bytes.`);
   });
 
-test("the build writes at most 23 scripts", async () => {
+test("the build writes at most 24 scripts", async () => {
   const scripts = (await readdir(folder)).filter((name) => /^rivulet.*\.js$/.test(name));
-  assert.ok(scripts.length <= 23, scripts.join(", "));
+  assert.ok(scripts.length <= 24, scripts.join(", "));
 });
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
   engine: 167_000,
-  sw: 19_500,
+  sw: 20_700,
+  early: 8_700,
   stored: 6_400,
   videojs: 4_350,
   native: 6_200,

@@ -1,5 +1,6 @@
 import { forEachConcurrently } from "../base/concurrency.ts";
 import { RivuletError } from "../base/errors.ts";
+import { isDecoded } from "../content/decoded-files.ts";
 import {
   MAX_MANIFEST_BYTES,
   MAX_PARTS,
@@ -14,6 +15,7 @@ import { listFiles } from "../platform/node/list-files.ts";
 import type { ListedFile } from "../platform/node/listed-file.ts";
 import { parseInclusion } from "../platform/node/published-names.ts";
 import type { Terminal } from "./command.ts";
+import { hashDecoded, withDecodedFiles } from "./decoded-files.ts";
 import { hashResource } from "./file-hashes.ts";
 import type { HashCache } from "./hash-cache.ts";
 import { type PartFile, splitManifest, splitRoutes } from "./manifest-split.ts";
@@ -102,7 +104,7 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
   const { files: found, skippedLinks, privateNames } = await listPublished(options);
   // Before hashing, so that nobody waits an hour for an error.
-  const fitting = found.filter((file) => fits(file, limits, uploads));
+  const fitting = withDecodedFiles(found.filter((file) => fits(file, limits, uploads)));
   const isSplit = fitting.length > splitAbove;
   if (!isSplit) checkTotals(fitting, limits);
 
@@ -121,7 +123,8 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
 
   const paths = files.map(({ path }) => path);
   const parts = isSplit ? splitManifest(paths, lines) : [];
-  const { rows, nextPageBytes } = await findRoutes(files, base, options.scans);
+  const stored = files.filter(({ path }) => !isDecoded(path));
+  const { rows, nextPageBytes } = await findRoutes(stored, base, options.scans);
   const routeParts = isSplit || options.hasPartsFolder ? splitRoutes(rows) : [];
   const routes =
     routeParts.length > 0 ? routeParts.map(({ from, id }) => ({ from, id })) : inlineRoutes(rows);
@@ -134,7 +137,7 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
     routeParts,
     lacksRoutes: rows.length > 0 && !routes,
     nextPageBytes,
-    ...planFor(files),
+    ...planFor(stored),
     pieces: piecesOf(files),
     hashedFiles: hashed.size,
     newestMs: files.reduce((newest, { changedMs }) => Math.max(newest, changedMs), 0),
@@ -232,8 +235,10 @@ async function hashAll(files: readonly ListedFile[], { uploads, ...options }: Bu
   await forEachConcurrently(files, PARALLEL_FILES, async (file) => {
     try {
       const readMs = Date.now();
-      const line = formatResource(await hashResource({ file, signal: abort.signal, onBytes }));
-      hashed.set(file, { line, readMs });
+      const resource = isDecoded(file.path)
+        ? await hashDecoded(file).finally(() => onBytes(file.sizeBytes))
+        : await hashResource({ file, signal: abort.signal, onBytes });
+      if (resource) hashed.set(file, { line: formatResource(resource), readMs });
     } catch (error) {
       if (uploads && error instanceof RivuletError) return uploads.onSkipped(file, error);
       // The others may be in the middle of a large file.

@@ -1,12 +1,16 @@
-import { type FileHandle, open, realpath } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { type FileHandle, open, realpath, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join, sep } from "node:path";
 import { emptyBitfield } from "../content/bitfield.ts";
+import { isDecoded, storedUrl } from "../content/decoded-files.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { matchesPiece } from "../content/piece-hash.ts";
 import { sha256 } from "../platform/node/peer-platform.ts";
 import { readFully } from "../share/terminal/file-reads.ts";
 import { OpenFiles } from "../share/transfer/open-files.ts";
 import type { Terminal } from "./command.ts";
+import { readDecoded } from "./decoded-files.ts";
 import { startProgress } from "./progress.ts";
 
 /** Reads the pieces of a manifest from a folder. */
@@ -60,10 +64,24 @@ export class SeededFolder {
 
   async #open(resource: number): Promise<FileHandle> {
     const { path } = this.#geometry.resource(resource);
-    const names = path.split("?", 1)[0]?.split("/").map(decodeURIComponent) ?? [];
+    const names = storedUrl(path).split("?", 1)[0]?.split("/").map(decodeURIComponent) ?? [];
     const location = await realpath(join(this.#root, ...names));
     // The manifest may come from somebody else, and must not make this program send other files.
     if (!location.startsWith(this.#root + sep)) throw new Error(`${path} leads out of the folder`);
-    return open(location);
+    return isDecoded(path) ? openDecoded(location) : open(location);
+  }
+}
+
+/** A compressed file cannot be read from any position, so this decodes it into a temporary one, which has no name. */
+async function openDecoded(location: string): Promise<FileHandle> {
+  const temporary = join(tmpdir(), `rivulet-${randomUUID()}`);
+  const handle = await open(temporary, "wx+", 0o600);
+  try {
+    await rm(temporary);
+    await writeFile(handle, await readDecoded(location));
+    return handle;
+  } catch (error) {
+    await handle.close();
+    throw error;
   }
 }

@@ -1,3 +1,4 @@
+import { MIB } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
 import type { Deadline } from "../engine/io.ts";
 import type { RivuletOptions } from "./options.ts";
@@ -36,6 +37,14 @@ const STARTING_MS = second / 2;
 /** A file is read in order, so no part of it may fall far behind. */
 const FILE_REORDER_MS = 2 * second;
 
+/** What a caller knows of a file, in bytes per second. */
+export interface FileRates {
+  /** A media element plays it at this average rate. `Infinity` while the element waits for data. */
+  readonly played?: number;
+  /** The origin has just sent its beginning at this rate. */
+  readonly origin?: number;
+}
+
 /** Files are due when the origin alone would have delivered them, times `maxSlowdown`, plus a budget that they share. */
 export class FileDeadlines {
   readonly #options: WaitOptions & { readonly maxSlowdown: number };
@@ -48,9 +57,10 @@ export class FileDeadlines {
   }
 
   /** For a file that is requested now. */
-  next(now: number): Deadline {
+  next(now: number, { played, origin }: FileRates = {}): Deadline {
     const { minBytesPerSecond, maxSlowdown } = this.#options;
     const patienceMs = fixedWaitMs(this.#options);
+    if (played && patienceMs === undefined) return playedFileDeadline(played);
     const start = { firstByteMs: patienceMs ?? this.#firstByteMs(now), discoveryTimeoutMs: patienceMs ?? 0 };
     if (minBytesPerSecond !== undefined) return { ...start, minBytesPerSecond };
     return {
@@ -58,6 +68,7 @@ export class FileDeadlines {
       // Until the origin is measured, everything is due immediately, which produces the first measurement.
       minBytesPerSecond: Number.POSITIVE_INFINITY,
       slowdown: maxSlowdown / ESTIMATE_MARGIN,
+      ...(origin && { originBytesPerSecond: origin }),
       reorderMs: FILE_REORDER_MS,
       hasFixedStart: patienceMs !== undefined,
     };
@@ -68,6 +79,26 @@ export class FileDeadlines {
     if (now >= this.#budgetAt + BUDGET_INTERVAL_MS) this.#budgetAt = now;
     return MEASURED_LEAD_MS + Math.max(0, this.#budgetAt + BUDGET_MS - now);
   }
+}
+
+/**
+ * A cancelled response loses what is in flight and in buffers, about a megabyte on a home line. Within their deadline, peers make
+ * up for that only in a rest for which the origin needs this long.
+ */
+export const WORTH_CANCELLING_MS = 2.5 * second;
+
+// Files that a media element plays
+
+/** A scene may have this many times its file's average bit rate. */
+const BIT_RATE_MARGIN = 2;
+/** The Service Worker's last response had at least this much, which the element plays meanwhile. */
+const BUFFERED_BYTES = 1 * MIB;
+
+/** For the next part of a file that is played at this average rate. */
+function playedFileDeadline(bytesPerSecond: number): Deadline {
+  const minBytesPerSecond = BIT_RATE_MARGIN * bytesPerSecond;
+  const firstByteMs = Math.min(DISCOVERY_MS, (BUFFERED_BYTES * second) / minBytesPerSecond);
+  return { firstByteMs, discoveryTimeoutMs: 0, minBytesPerSecond };
 }
 
 // Segments

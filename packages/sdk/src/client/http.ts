@@ -1,6 +1,7 @@
 import { concatBytes } from "../base/bytes.ts";
 import { isInstance } from "../base/realms.ts";
 import { resolveUrl } from "../platform/urls.ts";
+import type { FileRates } from "./deadlines.ts";
 import type { Playback, RivuletRequestInit } from "./segments/playback.ts";
 
 /**
@@ -13,6 +14,9 @@ export interface CallerInit extends RivuletRequestInit {
   readonly caller?: Caller;
   /** The range is the rest of a request without a Range header, which the origin may have compressed. */
   readonly isRest?: boolean | undefined;
+  /** Without Rivulet, the player would get the first of these bytes only after this time. */
+  readonly mayWaitMs?: number | undefined;
+  readonly rates?: FileRates;
 }
 
 /** What the origin or a cache sees of a request, beside its URL and range. */
@@ -30,6 +34,7 @@ export interface PlainGet {
   readonly init?: RequestInit & { readonly headers: Readonly<Record<string, string>> };
   readonly caller?: Caller | undefined;
   readonly isRest?: boolean;
+  readonly rates?: FileRates;
 }
 
 /** Whether the option `authHeaders` names a header, which is in lower case. */
@@ -73,6 +78,7 @@ export function plainGet(
     init: { ...Object.fromEntries(settings.filter(([, value]) => value !== undefined)), headers: sent },
     caller: init?.caller,
     ...(init?.isRest && { isRest: true }),
+    ...(init?.rates && { rates: init.rates }),
   };
 }
 

@@ -287,6 +287,11 @@ export abstract class Rivulet {
     return this.#listed(url, ({ adoption }, href) => adoption.availability(href, start, end)) ?? "none";
   }
 
+  /** Starts or stops prefetching a file from peers, last piece first, while the page downloads its beginning itself. */
+  prefetchFromEnd(url: string, isOn: boolean): void {
+    this.#listed(url, (open, href) => open.prefetchFromEnd(href, isOn));
+  }
+
   /** The URLs of the listed resources that have at least one cached piece. */
   had(): readonly string[] {
     return this.#manifests.flatMap((open) => open.cachedUrls());

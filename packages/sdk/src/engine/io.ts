@@ -42,7 +42,13 @@ export type Input =
   | { readonly type: "consumed"; readonly want: WantId; readonly position: number }
   | { readonly type: "want-cancelled"; readonly want: WantId }
   /** Upcoming segments in playback order, to fetch from peers only. Replaces the previous list. */
-  | { readonly type: "prefetch"; readonly content: ContentId; readonly runs: readonly PieceRun[] }
+  | {
+      readonly type: "prefetch";
+      readonly content: ContentId;
+      readonly runs: readonly PieceRun[];
+      /** They are a file's, so no segment's want has made peers unchoke us. */
+      readonly needsSlot?: boolean;
+    }
   /** The player has requested a segment of its main track. `bytesPerSecond` is its bandwidth estimate. */
   | {
       readonly type: "playing";
@@ -303,6 +309,8 @@ export interface Deadline {
   readonly minBytesPerSecond: number;
   /** If set, the rate is the origin's throughput ÷ `slowdown`, once that has been measured. */
   readonly slowdown?: number;
+  /** The least that the origin's throughput counts as: what it had before peers shared the downlink. */
+  readonly originBytesPerSecond?: number | undefined;
   /** The first byte is due at `firstByteMs` even if later pieces arrive early. */
   readonly hasFixedStart?: boolean;
   /** How late a piece may be if later pieces arrive early enough to compensate. Default: 0. */

@@ -59,6 +59,10 @@ export class AppRivulet extends SharedRivulet implements Pick<Rivulet, keyof Riv
     this.#onceStarted((engine) => engine.prefetchFor(tab, wishes));
   }
 
+  prefetchFromEnd(url: string, isOn: boolean): void {
+    this.#engine?.prefetchFromEnd(url, isOn);
+  }
+
   get company(): boolean | undefined {
     const engine = this.#engine;
     return engine ? engine.company : false;

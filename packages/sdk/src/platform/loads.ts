@@ -16,6 +16,8 @@ export interface RequestLoad {
   readonly isUncached?: boolean;
   /** The Accept header, by which the HTTP cache finds a response with `Vary: Accept`. */
   readonly accept?: string | null;
+  /** The page has cancelled the response after this many bytes, before and after decompression. */
+  readonly cancelledAt?: readonly [encodedBytes: number, decodedBytes: number];
 }
 
 /** A response, or a part of one, has arrived. */
@@ -60,6 +62,8 @@ export interface Timing {
   readonly initiatorType: string;
   readonly startTime: number;
   readonly workerStart: number;
+  readonly responseStart?: number;
+  readonly responseEnd?: number;
   readonly transferSize?: number;
   readonly encodedBodySize?: number;
   readonly decodedBodySize?: number;

@@ -11,6 +11,7 @@ import { warnOfOtherVersion } from "../platform/console.ts";
 import { writeCatalogue } from "../platform/store/listed-files.ts";
 import { deferred, sleep, within } from "../platform/timers.ts";
 import { isControlVisit } from "./peer-watch.ts";
+import type { forPlayer } from "./played-files.ts";
 import type {
   PageMessage,
   ServiceWorkerMessage,
@@ -32,6 +33,7 @@ interface ClientOptions extends ServiceWorkerOptions {
   readonly manifest: string;
   readonly waitsForPeers?: boolean;
   readonly isGuarded?: boolean;
+  readonly forPlayer?: typeof forPlayer;
 }
 
 /** This page's connection to the site's Service Worker. The messages are described in service-worker/messages.ts. */
@@ -199,11 +201,11 @@ export class ServiceWorkerClient {
     const { port1: port, port2 } = new MessageChannel();
     const post = (message: PageMessage, transfer: readonly ArrayBuffer[] = []) =>
       port.postMessage(message, [...transfer]);
-    const server = tab.answerer({ post }, async (url, init) =>
-      originRequests.has(url)
-        ? undefined
-        : engine.fetchListed(url, { ...init, caller: "worker" } as CallerInit),
-    );
+    const server = tab.answerer({ post }, async (url, init) => {
+      if (originRequests.has(url)) return undefined;
+      const adapted = (await this.#options.forPlayer?.(url, init, engine)) ?? init;
+      return engine.fetchListed(url, { ...adapted, caller: "worker" } as CallerInit);
+    });
     port.onmessage = ({ data }: MessageEvent<ServiceWorkerMessage>) => {
       switch (data.type) {
         case "serving":

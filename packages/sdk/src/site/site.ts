@@ -11,12 +11,14 @@ import type { TabPage, TagVisit } from "../page/tag-visit.ts";
 import { DEFAULT_MEMORY_BYTES, DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
 import { deferred } from "../platform/timers.ts";
 import { parseUrl } from "../platform/urls.ts";
+import { earlyScript } from "./early/link.ts";
 import { elementServer } from "./elements/elements.ts";
 import { adoptFromHttpCache } from "./http-cache.ts";
 import { watchLinks } from "./link-watcher.ts";
 import { watchNativeHls } from "./native-hls-loader.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { watchPeers } from "./peer-watch.ts";
+import { forPlayer } from "./played-files.ts";
 import { personalLoads, reportPageLoads } from "./seeding/page-loads.ts";
 import { ServiceWorkerClient } from "./service-worker-client.ts";
 import { startedMedia } from "./started-media.ts";
@@ -74,8 +76,9 @@ export class Site implements TabPage {
     ];
     tab.report(personalLoads(requests));
     void tab.started.then(() => {
-      if (worker && tab.state === "running")
-        stops.push(watchPeers(tab.engine, worker.reportPeers.bind(worker)));
+      if (!worker || tab.state !== "running") return;
+      stops.push(watchPeers(tab.engine, worker.reportPeers.bind(worker)));
+      earlyScript()?.lead({ tab, worker, storeBytes: this.#storeBytes });
     });
     return () => {
       for (const stop of stops) stop?.();
@@ -100,6 +103,7 @@ export class Site implements TabPage {
       mayStore: this.#mayStore,
       isGuarded: Boolean(options.authHeaders),
       startedMedia,
+      forPlayer,
       waitsForPeers: (fixedWaitMs(options) ?? 0) > 0,
     });
     return this.#serviceWorker.serves(current, startTimeoutMs(options));
@@ -108,7 +112,7 @@ export class Site implements TabPage {
   #servePage(current: SharedRivulet, served: Promise<boolean>): void {
     const visit = this.#visit;
     const { options, siteOptions, base } = visit;
-    const { quotaBytes = DEFAULT_QUOTA_BYTES, memoryBytes = DEFAULT_MEMORY_BYTES } = options;
+    void served.then(earlyScript()?.started);
     const named = (siteOptions.prefetch ?? "").split(",").map((one) => one.trim());
     current.prefetch(named.filter((one) => one && parseUrl(one, base)));
     visit.elements = elementServer({
@@ -123,8 +127,13 @@ export class Site implements TabPage {
       lookUp: (url) => current.lookUp(url),
       mark: async (urls) => this.#serviceWorker?.mark(urls),
       serviceWorker: () => this.#serviceWorker?.worker,
-      storeBytes: this.#mayStore ? quotaBytes : memoryBytes,
+      storeBytes: this.#storeBytes,
     });
+  }
+
+  get #storeBytes(): number {
+    const { quotaBytes = DEFAULT_QUOTA_BYTES, memoryBytes = DEFAULT_MEMORY_BYTES } = this.#visit.options;
+    return this.#mayStore ? quotaBytes : memoryBytes;
   }
 
   /**

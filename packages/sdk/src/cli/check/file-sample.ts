@@ -20,7 +20,7 @@ export interface Sample {
   readonly sentShare: number;
   /** What the request for its last piece got, if it has more than one. `encoded`: a range of the compressed file. */
   readonly range?: "that range" | "another range" | "encoded" | `HTTP ${number}`;
-  /** `decoded`: it is stored compressed, and browsers decode it to other bytes. */
+  /** `decoded`: it is stored compressed, and browsers decode it to bytes that are not listed. */
   readonly verdict: "same" | "changed" | "missing" | "denied" | "decoded";
 }
 
@@ -70,6 +70,9 @@ export async function sampleFile(visitor: Visitor, file: ListedFile): Promise<Sa
   const sample = { file, response, sentShare: isEncoded ? gzipSync(body).length / body.length : 1 };
   if (status === 401 || status === 403) return { ...sample, verdict: "denied" };
   if (status !== 200) return { ...sample, verdict: "missing" };
+
+  if (isEncoded && file.decoded)
+    return { ...sample, sentShare: 1, verdict: hasPieces(file.decoded, body) ? "same" : "changed" };
 
   const length = isWhole ? body.length : Number((!isEncoded && headers.get("content-length")) || Number.NaN);
   const isSameSize = Number.isNaN(length) ? maxBytes < sizeBytes : length === sizeBytes;

@@ -87,15 +87,22 @@ export function checkCompression(
   const decoded = samples.filter(({ verdict }) => verdict === "decoded");
   const ranges = samples.filter(({ range }) => range === "encoded");
   const media = samples.filter(
-    ({ verdict, response }) =>
-      verdict === "same" && contentEncoding(response.headers) && !isCompressible(mediaTypeIn(response)),
+    ({ file, verdict, response }) =>
+      verdict === "same" &&
+      !file.decoded &&
+      contentEncoding(response.headers) &&
+      !isCompressible(mediaTypeIn(response)),
   );
   const plain = overhead.filter(
     ({ body, headers }) => body.length >= MIN_COMPRESSED_BYTES && !contentEncoding(headers),
   );
   const plainBytes = formatBytes(plain.reduce((sum, { body }) => sum + body.length, 0));
   const findings = [
-    warnOf(decoded, "Decoded to other bytes than listed, so not from peers", "List the uncompressed files."),
+    warnOf(
+      decoded,
+      "Decoded to other bytes than listed, so not from peers",
+      "Name them .br or .gz, and write the manifest again.",
+    ),
     warnOf(ranges, "Ranges are compressed, unlike pieces from peers", "Do not compress responses to Range."),
     warnOf(media, "Compressed again, so not loaded in ranges", "Do not compress images, media and archives."),
     // Development servers do not compress.

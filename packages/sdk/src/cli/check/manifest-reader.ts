@@ -3,6 +3,7 @@ import { second } from "../../base/time.ts";
 import { loadManifestIndex, ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import { downloadManifest, type ManifestFile } from "../../client/manifest/manifest-loader.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
+import { decodedUrl, isDecoded } from "../../content/decoded-files.ts";
 import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import { type ManifestPart, partPath } from "../../content/manifest-parts.ts";
@@ -20,6 +21,8 @@ export interface ListedFile extends FileHashes {
   readonly isPage: boolean;
   /** False if the page's options leave it to the browser. */
   readonly isServed: boolean;
+  /** For a file that is stored compressed. */
+  readonly decoded?: FileHashes;
 }
 
 export interface SiteManifest {
@@ -85,8 +88,13 @@ export async function readManifest(
   const lists = [index, ...(await Promise.all(loaded.map(load)))];
   const serves = servedResources(setup.options);
   const files = lists.flatMap((list) =>
-    list.served().map(([key, at]) => {
-      const file = list.resource(at);
+    list.served().flatMap(([key, at]) => {
+      if (isDecoded(key)) return [];
+      const decodedAt = list.find(decodedUrl(key));
+      const file = {
+        ...list.resource(at),
+        ...(decodedAt !== undefined && { decoded: list.resource(decodedAt) }),
+      };
       const isPage = /html/.test(file.mediaType ?? "") || /\.html?$/i.test(key);
       return { ...file, url: new URL(list.listedUrl(at)), isPage, isServed: serves(key, file.sizeBytes) };
     }),

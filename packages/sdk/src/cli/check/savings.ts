@@ -4,6 +4,7 @@ import { fixedWaitMs } from "../../client/deadlines.ts";
 import { filesOf } from "../../client/next-page/page-files.ts";
 import { withNamed } from "../../client/next-page/wishes.ts";
 import { APP_SHELL } from "../../content/routes.ts";
+import { parseUrl } from "../../platform/urls.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
 import { bypassOf } from "./caching.ts";
 import { type Finding, type Findings, ok, skipped, warning } from "./checklist.ts";
@@ -46,7 +47,7 @@ export async function checkSavings(seen: Seen): Promise<Finding> {
   const estimate = `First page: ${first.text} Next page: ${next.text} Rivulet's scripts cost about ${formatBytes(SCRIPT_BYTES)} once.`;
   if (first.bytes + next.bytes > SCRIPT_BYTES) return ok(`Estimate for a second visitor. ${estimate}`);
   const unseen =
-    "If scripts load large files, name them in data-prefetch; for a player, pass --playlist. Otherwise this page does not need Rivulet.";
+    "If scripts load large files, name them in data-files or data-prefetch; for a player, pass --playlist. Otherwise this page does not need Rivulet.";
   return warning(`No net saving was found for a second visitor. ${estimate}`, next.fix ?? unseen);
 }
 
@@ -64,9 +65,20 @@ function firstPage(seen: Seen): Saving {
   const clicked = [...archives, ...filesIn(setup.html.elements.filter(isClicked))];
   const optedIn = filesIn(markedElements(setup));
   const large = clicked.filter((file) => file && (file.sizeBytes >= MIB || optedIn.includes(file)));
-  const bytes = savedBytes(seen, [...filesIn(marked), ...large.filter((file) => isHandled(seen, file))]);
-  if (bytes > 0) return upTo(bytes, "its downloads, media and data-rivulet files");
+  const handled = [...large, ...earlyFiles(seen)].filter((file) => isHandled(seen, file));
+  const bytes = savedBytes(seen, [...filesIn(marked), ...handled]);
+  if (bytes > 0) return upTo(bytes, "its large files, downloads and data-rivulet files");
   return nothing(waits ? "No listed file has data-rivulet." : "Its files do not wait for peers to connect.");
+}
+
+/** Those that the tag of `rivulet-early.js` names. */
+function earlyFiles({ setup, manifest }: Seen): (ListedFile | undefined)[] {
+  const tag = setup.html.all("script").find((one) => /rivulet-early/.test(attributeOf(one, "src") ?? ""));
+  const names = (tag && attributeOf(tag, "data-files")?.match(/\S+/g)) ?? [];
+  const urls = names.flatMap((name) => parseUrl(name, setup.base)?.href ?? []);
+  const isInFolder = ({ url }: ListedFile) =>
+    urls.some((one) => one.endsWith("/") && url.href.startsWith(one));
+  return [...manifest.find(urls), ...manifest.files.filter(isInFolder)];
 }
 
 async function nextPage(seen: Seen): Promise<Saving> {

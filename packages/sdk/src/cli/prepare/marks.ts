@@ -5,7 +5,8 @@ import { type Element, type HtmlPage, locationOf } from "./html-page.ts";
 const MARK = "data-rivulet-auto";
 
 /** Files that browsers save even without the attribute `download`. */
-const DOWNLOAD = /\.(7z|appimage|bz2|deb|dmg|exe|iso|msi|pkg|rar|rpm|tar|tgz|xz|zip|zst)(#|$)/i;
+export const DOWNLOAD: RegExp =
+  /\.(7z|appimage|bz2|deb|dmg|exe|iso|msi|pkg|rar|rpm|tar|tgz|xz|zip|zst)(#|$)/i;
 
 type IsLarge = (url: string) => boolean;
 

@@ -4,6 +4,8 @@ import { isPolicy } from "./page-policy.ts";
 /** Where scripts go in a page's `<head>`, which may have no tags of its own. */
 export class PageHead {
   readonly #page: HtmlPage;
+  /** No script may begin before this position. */
+  readonly #start: number;
   readonly #end: number;
   /** The first module or deferred script. */
   readonly #deferred: Element | undefined;
@@ -23,7 +25,8 @@ export class PageHead {
       (opening && locationOf(opening).startTag?.endOffset) ?? page.doctypeEnd ?? 0,
       ...leading.map((meta) => locationOf(meta).endOffset),
     );
-    this.#deferred = children.find(isDeferred);
+    this.#start = start;
+    this.#deferred = children.find((one) => one.tagName === "script" && runsLate(one));
     const last = children.at(-1);
     const { startOffset = 0, endOffset = 0 } = last ? locationOf(last) : {};
     this.#end = Math.max(start, endOffset);
@@ -39,8 +42,14 @@ export class PageHead {
 
   /** Modules and deferred scripts run in the order of the document. */
   insertBeforeDeferred(html: string): void {
-    if (!this.#deferred) return this.append(html);
-    const { startOffset } = locationOf(this.#deferred);
+    this.insertBefore(this.#deferred, html);
+  }
+
+  /** Last, unless the script is in the head. */
+  insertBefore(script: Element | undefined, html: string): void {
+    if (script?.parentNode?.nodeName !== "head") return this.append(html);
+    const { startOffset } = locationOf(script);
+    if (startOffset < this.#start) return this.#page.replace(this.#start, this.#start, html);
     const indent = this.#page.text.endsWith(this.#indent, startOffset) ? this.#indent : "";
     this.#page.replace(startOffset, startOffset, html + indent);
   }
@@ -58,9 +67,14 @@ function isClosed(element: Element): boolean {
   return ["base", "link", "meta"].includes(element.tagName) || locationOf(element).endTag !== undefined;
 }
 
-function isDeferred(element: Element): boolean {
-  const runsLate = attributeOf(element, "type") === "module" || attributeOf(element, "defer") !== undefined;
-  return element.tagName === "script" && runsLate;
+function runsLate(script: Element): boolean {
+  return attributeOf(script, "type") === "module" || attributeOf(script, "defer") !== undefined;
+}
+
+/** Whether a script runs in its turn after the document is parsed. Browsers ignore `defer` on an inline one. */
+export function isDeferred(script: Element): boolean {
+  const isInline = attributeOf(script, "src") === undefined && attributeOf(script, "type") !== "module";
+  return runsLate(script) && !isInline && attributeOf(script, "async") === undefined;
 }
 
 function isCharset(meta: Element): boolean {

@@ -2,7 +2,9 @@ import { basename } from "node:path/posix";
 import { attempt } from "../../base/attempt.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { readScriptTag, readSiteTag } from "../../page/script-attributes.ts";
+import { addEarlyTag } from "./early-tag.ts";
 import { attributeOf, type Element, formatAttributes, type HtmlPage } from "./html-page.ts";
+import type { LargeFiles, PageLoads } from "./large-files.ts";
 import { countImages, replaceMarks } from "./marks.ts";
 import type { OwnServiceWorker } from "./own-service-worker.ts";
 import { PageHead } from "./page-head.ts";
@@ -21,6 +23,7 @@ export interface SiteSetup {
   readonly minLinkBytes: number;
   /** Of the files that may be marked, by path. */
   readonly sizes: ReadonlyMap<string, number>;
+  readonly largeFiles?: LargeFiles | undefined;
 }
 
 export interface PreparedPage {
@@ -31,6 +34,8 @@ export interface PreparedPage {
   readonly rival?: string | undefined;
   readonly hasTag: boolean;
   readonly hasWorker?: boolean;
+  /** The large files that can come from peers while the page opens. */
+  readonly earlyFiles?: PageLoads["files"] | undefined;
   /** What the site's owner should know; each is followed by the names of its pages. */
   readonly notes: readonly string[];
 }
@@ -79,10 +84,12 @@ export function preparePage(page: HtmlPage, path: string, setup: SiteSetup): Pre
     const named = [urls.urlOf(path).replaceAll(",", "%2C"), attributes.get("data-prefetch")];
     attributes.set("data-prefetch", named.filter(Boolean).join());
   }
+  const loads = hasWorker ? setup.largeFiles?.loadsOf(page, path, urls, earlier) : undefined;
+  const earlyFiles = loads && addEarlyTag(head, urls, loads, attributes) ? loads.files : undefined;
   const tag = `<script${formatAttributes(attributes)}></script>`;
   if (isPatient) head.insertBeforeDeferred(tag);
   else head.append(tag);
-  return { hasTag: true, hasWorker, images, links, rival, notes: policyNotes(policy, setup) };
+  return { hasTag: true, hasWorker, earlyFiles, images, links, rival, notes: policyNotes(policy, setup) };
 }
 
 /**

@@ -7,6 +7,7 @@ import { type ListedFile, unreadable } from "../../platform/node/listed-file.ts"
 import { FileChanges, readIfFile } from "../file-changes.ts";
 import { listFolder } from "../manifest-builder.ts";
 import { HtmlPage } from "./html-page.ts";
+import { LargeFiles } from "./large-files.ts";
 import { findOwnServiceWorkers } from "./own-service-worker.ts";
 import { detectRoot } from "./page-urls.ts";
 import { Precaches } from "./precache.ts";
@@ -53,10 +54,13 @@ export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
   const ownWorkers = await findOwnServiceWorkers(surveyed, files, root);
   // A page's size changes with its marks, and precompressed files bypass peers.
   const markable = [...files.values()].filter(({ name }) => !isPage(name) && !isPrecompressed(name));
+  // A precache list names all files.
+  const loaders = listing.files.filter(({ path }) => !ownWorkers.some((worker) => worker.path === path));
   const setup: SiteSetup = {
     ...options,
     root,
     ownWorkers,
+    largeFiles: options.isRemoving ? undefined : await LargeFiles.find(loaders),
     sizes: new Map(markable.map(({ path, sizeBytes }) => [path, sizeBytes])),
   };
 

@@ -32,7 +32,7 @@ export function summaryOf(outcome: Outcome, isMarking: boolean): string[] {
       : []),
     `  Scripts   rivulet.js and ${scripts - 1} more`,
     `  Manifest  rivulet.json: ${counted(manifest.files, "file")}, ${formatBytes(manifest.totalBytes)}${parts}`,
-    `  Saves     ${savingsOf(outcome)}`,
+    ...`  Saves     ${savingsOf(outcome)}`.split("\n"),
     "After deploying, test it: rivulet check URL",
   ];
 }
@@ -42,9 +42,16 @@ function savingsOf({ site, manifest: { nextPageBytes } }: Outcome): string {
   if (!site.pages.some(({ hasWorker }) => hasWorker))
     return "nothing of pages' files: Rivulet's Service Worker is off";
   const most = nextPageBytes.at(-1);
-  if (!most) return "nothing on a next page: none was found with listed files that the home page lacks";
   const median = nextPageBytes[nextPageBytes.length >> 1] ?? 0;
-  return `up to ${formatBytes(most)} on a next page (median ${formatBytes(median)}) if a peer has seen it; little on a first page`;
+  const next =
+    most && `up to ${formatBytes(most)} on a next page (median ${formatBytes(median)}) if a peer has seen it`;
+  const large = [...new Set(site.pages.flatMap(({ earlyFiles = [] }) => earlyFiles))];
+  if (large.length > 0) {
+    const names = someOf(large.map(({ name, sizeBytes }) => `${name} (${formatBytes(sizeBytes)})`));
+    return `on a first page, if a peer has loaded it: ${names}${next ? `\n            ${next}` : ""}`;
+  }
+  if (!next) return "nothing on a next page: none was found with listed files that the home page lacks";
+  return `${next}; little on a first page`;
 }
 
 export function removalSummaryOf(directory: string, { pages, precacheNotes }: PreparedSite): string[] {

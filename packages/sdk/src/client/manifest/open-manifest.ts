@@ -70,6 +70,8 @@ export class OpenManifest {
   readonly #reportedProblems = new Set<string>();
   /** The player that requested a segment last, until it pauses buffering. */
   #buffering: { readonly playlist: string | undefined } | undefined;
+  /** The files that are prefetched from their end. */
+  readonly #fromEnd = new Set<number>();
   #isClosed = false;
 
   constructor(parts: OpenManifestParts) {
@@ -256,6 +258,15 @@ export class OpenManifest {
     this.#prefetch();
   }
 
+  /** See `Rivulet.prefetchFromEnd`. */
+  prefetchFromEnd(url: string, isOn: boolean): void {
+    const index = this.manifest.find(url);
+    if (index === undefined || this.#isClosed) return;
+    if (isOn) this.#fromEnd.add(index);
+    else this.#fromEnd.delete(index);
+    this.#prefetch();
+  }
+
   /** Fails the responses in flight. */
   stop(error: RivuletError): void {
     this.requests.failAll(error);
@@ -269,11 +280,20 @@ export class OpenManifest {
     this.engine.close();
   }
 
-  /** Prefetches from peers the segments that a player will request next, unless the visitor has to save data or battery. */
+  /** Prefetches from peers what a player or a download will need next, unless the visitor has to save data or battery. */
   #prefetch(): void {
-    const runs =
-      this.#buffering && this.#parts.conditions.sharingLimit === "none" ? this.#predictor.runs : [];
-    this.engine.input({ type: "prefetch", content: this.manifest.content, runs });
+    const { content, geometry } = this.manifest;
+    const fromEnd = [...this.#fromEnd].flatMap((index) => {
+      const { first, count } = geometry.piecesOf(index);
+      return Array.from({ length: count }, (_, at) => ({ first: first + count - 1 - at, count: 1 }));
+    });
+    const runs = [...(this.#buffering ? this.#predictor.runs : []), ...fromEnd];
+    this.engine.input({
+      type: "prefetch",
+      content,
+      runs: this.#parts.conditions.sharingLimit === "none" ? runs : [],
+      ...(fromEnd.length > 0 && { needsSlot: true }),
+    });
   }
 
   /** How many pieces of a resource are cached. */

@@ -1,5 +1,6 @@
 import { KIB } from "../../base/bytes.ts";
 import { isCompressible } from "../../base/http.ts";
+import { storedUrl } from "../../content/decoded-files.ts";
 import type { Resource } from "../../content/manifest.ts";
 import type { CompressedSize, Input } from "../../engine/io.ts";
 import { gzip, hasGzip } from "../../platform/gzip.ts";
@@ -47,7 +48,7 @@ export class OriginCompression {
     const probing =
       this.#probes.get(listed) ??
       origin
-        .compression({ url: request.url, sizeBytes: listed.sizeBytes, init: request.init })
+        .compression({ url: storedUrl(request.url), sizeBytes: listed.sizeBytes, init: request.init })
         .then(async (compression) => {
           const size = compression && (await this.#sizeOf(resource, compression));
           if (!this.#results.has(listed)) this.#report(resource, listed, size);

@@ -2,6 +2,7 @@ import { KIB } from "../../base/bytes.ts";
 import { RivuletError, staleManifest } from "../../base/errors.ts";
 import { isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
+import { isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import type { Resource } from "../../content/manifest.ts";
 import type { Effect, Input, OriginFailure, OriginFetchId } from "../../engine/io.ts";
 import type { OriginRequest } from "../../platform/origin/port.ts";
@@ -87,7 +88,8 @@ export class OriginDownloads {
       request,
       response,
       isOwn,
-      isWhole: effect.whole,
+      // A range would be one of the stored file.
+      isWhole: effect.whole || isDecoded(this.#parts.manifest.resource(effect.resource).path),
       hasResponded: false,
       receivedBytes: 0,
     };
@@ -171,7 +173,7 @@ export class OriginDownloads {
     const { manifest, bandwidth } = this.#parts;
     const { effect, abort, request, response, isOwn } = download;
     const { fetch, resource } = effect;
-    const url = request?.request.url ?? manifest.listedUrl(resource);
+    const url = storedUrl(request?.request.url ?? manifest.listedUrl(resource));
     const { sizeBytes } = manifest.resource(resource);
     const { cache = "default", ...settings } = request?.request.init ?? {};
     const target = { url, sizeBytes, signal: abort.signal, init: isOwn ? { ...settings, cache } : settings };
@@ -252,7 +254,7 @@ export class OriginDownloads {
         if (compression)
           download.compressed = new CompressedTransfer({ ...target, resource, compression, statistics });
         // Servers drop Accept-Ranges from what they compress, and still serve ranges.
-        if (!effect.whole || (head && !compression && lacksRanges(head)))
+        if (!effect.whole || isDecoded(listed.path) || (head && !compression && lacksRanges(head)))
           this.#input(download, { type: "origin-whole", fetch });
       },
       onBytes: async (bytes) => {
@@ -295,7 +297,8 @@ function mayDiffer(head: Response, { sizeBytes, path }: Resource, publishedAt = 
   const { headers } = head;
   const isEncoded = head.type === "cors" || contentEncoding(headers) !== undefined;
   const isStoredCompressed =
-    isPrecompressed(path) || (head.type !== "cors" && headers.get("content-length") === String(sizeBytes));
+    isPrecompressed(storedUrl(path)) ||
+    (head.type !== "cors" && headers.get("content-length") === String(sizeBytes));
   return (isEncoded && isStoredCompressed) || Date.parse(headers.get("date") ?? "") < publishedAt;
 }
 

@@ -133,7 +133,7 @@ export class Responder {
           manifest,
           resource,
           range,
-          deadline: segment?.deadline ?? this.#fileDeadlines.next(since),
+          deadline: segment?.deadline ?? this.#fileDeadlines.next(since, request.rates),
           playing: playback !== undefined,
           isStreamed: caller !== "page" && isMedia && !isSegment(request),
           isWholeFile: plan.status === 200 || request.isRest === true,
@@ -165,11 +165,12 @@ export class Responder {
   #rounding(
     index: number,
     { range: { start, end }, status }: ResponsePlan,
-    { playback, isRest }: PlainGet,
+    { playback, isRest, rates }: PlainGet,
   ): number {
     const { options, manifest, engine } = this.#parts;
     const { geometry, base } = manifest;
-    if (status !== 206 || playback || isRest || fixedWaitMs(options) !== undefined) return 1;
+    const isPlayed = playback || rates?.played;
+    if (status !== 206 || isPlayed || isRest || fixedWaitMs(options) !== undefined) return 1;
     // Only the site's own origin is trusted without the hashes of whole pieces.
     if (end - start > SMALL_RANGE_BYTES || !/^https?:/.test(base)) return 1;
     return (

@@ -63,11 +63,13 @@ export function onWantCancelled(state: EngineState, want: WantId): void {
 
 export function onPrefetch(
   state: EngineState,
-  { type, content, runs }: Extract<Input, { type: "prefetch" | "background" }>,
+  input: Extract<Input, { type: "prefetch" | "background" }>,
 ): void {
+  const { type, content, runs } = input;
   const transfer = state.contents.get(content)?.transfer;
   if (!transfer) return;
   transfer.wants[type] = state.isLinkSlow ? [] : runs;
+  if (input.type === "prefetch") transfer.wants.prefetchNeedsSlot = input.needsSlot === true;
   transfer.expected.hasNews = true;
   abandonUnwanted(state, transfer);
   state.replanSoon = true;

@@ -12,6 +12,7 @@ const RETROACTIVE_MS = 1 * second;
 export class DeadlineSchedule {
   bytesPerSecond: number;
   readonly #slowdown: number | undefined;
+  readonly #minOriginRate: number;
   /** One point of the schedule: the byte at `#offset` of the want is due at `#at`. */
   #at: number;
   #offset: number;
@@ -20,6 +21,7 @@ export class DeadlineSchedule {
   constructor(deadline: Deadline, { now, backlogBytes }: { now: number; backlogBytes: number }) {
     this.bytesPerSecond = deadline.minBytesPerSecond;
     this.#slowdown = deadline.slowdown;
+    this.#minOriginRate = deadline.originBytesPerSecond ?? 0;
     this.#at = now + deadline.firstByteMs;
     this.#offset = -backlogBytes;
   }
@@ -40,7 +42,7 @@ export class DeadlineSchedule {
       this.#offset += (settledMs * this.bytesPerSecond) / second;
       this.#at += settledMs;
     }
-    this.bytesPerSecond = originBytesPerSecond / this.#slowdown;
+    this.bytesPerSecond = Math.max(originBytesPerSecond, this.#minOriginRate) / this.#slowdown;
   }
 }
 

@@ -31,6 +31,7 @@ export class Wants {
   #alone = false;
   #playing = 0;
   #prefetch: readonly PieceRun[] = [];
+  #prefetchNeedsSlot = false;
   #background: readonly PieceRun[] = [];
   /** The background runs wait, because other pieces are due. */
   #isBackgroundPaused = false;
@@ -55,6 +56,12 @@ export class Wants {
   set prefetch(runs: readonly PieceRun[]) {
     this.#prefetch = runs;
     this.invalidate();
+  }
+
+  /** Peers are told that we would use a spare upload slot. */
+  set prefetchNeedsSlot(needsSlot: boolean) {
+    if (needsSlot !== this.#prefetchNeedsSlot) this.version++;
+    this.#prefetchNeedsSlot = needsSlot;
   }
 
   /** Like `prefetch`, but due only while no other piece is. Peers are told that we would use a spare upload slot. */
@@ -289,7 +296,8 @@ export class Wants {
       ).slice(0, limit);
     const now = upTo((active) => reportedEnd(active, this.#readAheadEnd(active)));
     const runs = [...now, ...upTo(({ want }) => want.end)];
-    return { now: runs.length === 0 && this.#background.length > 0 ? SPARE_ONLY : now.length, runs };
+    const usesSpare = this.#background.length > 0 || this.#prefetchNeedsSlot;
+    return { now: runs.length === 0 && usesSpare ? SPARE_ONLY : now.length, runs };
   }
 
   #readAheadEnd(active: ActiveWant): number {

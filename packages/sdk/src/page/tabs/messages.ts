@@ -163,6 +163,7 @@ export type RemoteFetchRequest =
       readonly login?: Login | undefined;
       /** See `CallerInit`. */
       readonly isRest?: boolean | undefined;
+      readonly mayWaitMs?: number;
       /** How many bytes of the body may be sent before the next `more`. */
       readonly room: number;
     }

@@ -231,7 +231,7 @@ export class RemoteFetchServer {
   }
 
   async #respond(request: Ask): Promise<void> {
-    const { id, url, range, playback, login, isRest, room } = request;
+    const { id, url, range, playback, login, isRest, mayWaitMs, room } = request;
     const abort = new AbortController();
     const { signal } = abort;
     const outgoing: OutgoingResponse = { abort, roomBytes: room, wake: () => undefined };
@@ -245,6 +245,7 @@ export class RemoteFetchServer {
         signal,
         ...(playback && { playback }),
         ...(isRest && { isRest }),
+        ...(mayWaitMs && { mayWaitMs }),
       });
       if (!response) return this.#client.post({ type: "refused", id });
       this.#client.post({ type: "head", id, status: response.status, headers: [...response.headers] });

@@ -1,3 +1,4 @@
+import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 
 /** A part of a body that one source brings, such as a Response or a `RemoteResponse`. */
@@ -87,7 +88,7 @@ export function resumableBody(parts: {
   );
 }
 
-export function bodyPartOf({ body }: Response): BodyPart {
+export function bodyPartOf({ body }: { readonly body: ReadableStream<Uint8Array> | null }): BodyPart {
   const reader = body?.getReader();
   return {
     read: async () => (await reader?.read())?.value,
@@ -99,4 +100,20 @@ export function bodyPartOf({ body }: Response): BodyPart {
 export function firstByteOf(headers: Headers): number {
   const [, start = 0] = /^bytes (\d+)-/.exec(headers.get("content-range") ?? "") ?? [];
   return Number(start);
+}
+
+/**
+ * A part without its first bytes, which the page has from another source already. Undefined unless they are the same, so that
+ * no body has bytes of two versions.
+ */
+export async function after(sent: Uint8Array, part: BodyPart): Promise<BodyPart | undefined> {
+  let read: Uint8Array = new Uint8Array();
+  while (read.byteLength <= sent.byteLength) {
+    const bytes = await part.read();
+    if (!bytes) return undefined;
+    read = concatBytes([read, bytes]);
+  }
+  if (!equalBytes(read.subarray(0, sent.byteLength), sent)) return undefined;
+  const unread = [read.subarray(sent.byteLength)];
+  return { read: async () => unread.pop() ?? part.read(), cancel: () => part.cancel() };
 }

@@ -1,4 +1,5 @@
 import { second } from "../../base/time.ts";
+import { storedUrl } from "../../content/decoded-files.ts";
 
 interface PublishedFile {
   readonly listedUrl: string;
@@ -20,7 +21,7 @@ export function mayBeEdited(
   { listedUrl, mediaType, publishedAt, isOptedIn }: PublishedFile,
   modified: string | null,
 ): boolean {
-  if (HASHED_NAME.test(listedUrl)) return false;
+  if (HASHED_NAME.test(storedUrl(listedUrl))) return false;
   if (modified && publishedAt) return Date.parse(modified) > publishedAt;
   return !isOptedIn && !STATIC_FORMATS.test(mediaType ?? "");
 }

@@ -51,7 +51,8 @@ function leaveToBrowser(element: HTMLElement, base: string): void {
   dataset.rivuletState = "origin";
   for (const part of partsOf(element))
     if (part.dataset.rivuletSrcset) part.setAttribute("srcset", part.dataset.rivuletSrcset);
-  if (!dataset.rivulet) return;
+  // `rivulet-early.js` may have set it. A player that is given the same source again restarts.
+  if (!dataset.rivulet || element.getAttribute("src") === dataset.rivulet) return;
   const url = base === baseURI ? dataset.rivulet : new URL(dataset.rivulet, base).href;
   const player = parentElement as Partial<HTMLMediaElement> | null;
   // A player does not notice a `source` that changes. One that plays another source continues.

@@ -158,7 +158,13 @@ export class ServedElement {
     this.#written = element.getAttribute(attribute);
     // A player does not notice a `source` that changes, unless it is told to load. One that plays another source continues.
     const { parentElement: player } = element;
-    if (isSource && isInstance(player, HTMLMediaElement) && (previous !== null || !player.currentSrc))
+    const isNew = this.#written !== previous;
+    if (
+      isSource &&
+      isNew &&
+      isInstance(player, HTMLMediaElement) &&
+      (previous !== null || !player.currentSrc)
+    )
       player.load();
     // After an error a player takes its next source by itself.
     if (state === "origin" || isSource) return;
@@ -189,6 +195,7 @@ export class ServedElement {
 
 function takesBlob(element: HTMLElement): boolean {
   if (!isInstance(element, HTMLMediaElement)) return isInstance(element, HTMLImageElement);
+  if (element.played.length > 0 && element.getAttribute("src") === element.dataset.rivulet) return false;
   // With these values of `preload` the page asks for little to be loaded before somebody plays it.
   return element.autoplay || !element.matches("[preload=none i], [preload=metadata i]");
 }

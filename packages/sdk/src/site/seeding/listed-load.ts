@@ -1,4 +1,5 @@
 import { Spans } from "../../base/spans.ts";
+import { isDecoded } from "../../content/decoded-files.ts";
 import type { ResponseLoad } from "../../platform/loads.ts";
 
 /**
@@ -33,6 +34,11 @@ export class ListedLoad {
     this.listedUrl = file.listedUrl;
     this.sizeBytes = file.sizeBytes;
     this.#count = count;
+  }
+
+  /** What the Service Worker knows it by. */
+  get name(): string {
+    return isDecoded(this.listedUrl) ? this.listedUrl : this.url;
   }
 
   /** `isStored`: the engine has the file, so the browser has probably loaded it before. */

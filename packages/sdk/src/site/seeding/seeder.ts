@@ -1,6 +1,7 @@
 import { KIB, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
+import { decodedUrl, storedUrl } from "../../content/decoded-files.ts";
 import type { Load, PlayerLoad, RequestLoad, ResponseLoad } from "../../platform/loads.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { CachedPart, CacheQuery } from "./cache-reader.ts";
@@ -101,7 +102,12 @@ export class Seeder {
   }
 
   #fileOf(load: Load): ListedLoad | undefined {
-    const file = this.#file(load.url);
+    const stored = this.#file(load.url);
+    const isAsStored =
+      load.kind === "range" || (load.kind === "response" && load.decodedBytes === stored?.sizeBytes);
+    const decoded = stored && !isAsStored ? this.#file(decodedUrl(load.url)) : undefined;
+    if (stored && load.kind === "request" && load.isPersonal) stored.isPersonal = true;
+    const file = decoded ?? stored;
     if (file || load.kind !== "response" || load.destination !== "document") return file;
     // Servers respond to `/guide/` and `/guide` with a file of another name. Its hashes show whether it is that one.
     const path = load.url.replace(/[?#].*/s, "");
@@ -119,7 +125,7 @@ export class Seeder {
     const sizeBytes = engine.sizeOf(listedUrl);
     if (sizeBytes === undefined) return undefined;
     const file = new ListedLoad(
-      { url: address.replace(/#.*/s, ""), listedUrl, sizeBytes },
+      { url: storedUrl(address).replace(/#.*/s, ""), listedUrl, sizeBytes },
       (bytes, wireBytes) => engine.used(listedUrl, 0, bytes, "origin", wireBytes),
     );
     return this.#keep(key, file);
@@ -136,7 +142,12 @@ export class Seeder {
     return file;
   }
 
-  #onRequest(file: ListedLoad, { isPersonal = false, isUncached = false, accept }: RequestLoad): void {
+  #onRequest(file: ListedLoad, load: RequestLoad): void {
+    const { isPersonal = false, isUncached = false, accept, cancelledAt } = load;
+    if (cancelledAt) {
+      file.isDone = true;
+      return file.loadedAtLeast(...cancelledAt);
+    }
     file.isPersonal ||= isPersonal;
     file.isDone ||= isUncached && !this.#parts.cache.isSilent;
     file.accept = accept ?? file.accept;
@@ -163,7 +174,7 @@ export class Seeder {
         if ((await this.#lookUp(file, "response")) !== false || wireBytes === 0) return;
         file.isDone = true;
         // The Service Worker then serves it from the store, and revalidates it each time.
-        if (status === 200 && destination === undefined) cache.found(file.url, false);
+        if (status === 200 && destination === undefined) cache.found(file.name, false);
       });
   }
 
@@ -221,7 +232,7 @@ export class Seeder {
         });
       if (!isSeeded && !isCounted) break;
     }
-    if (isFound && engine.has(url)) cache.found(url, true);
+    if (isFound && engine.has(file.name)) cache.found(file.name, true);
     return isFound;
   }
 

@@ -1,13 +1,14 @@
-import { concatBytes, equalBytes, KIB, MIB, toHex } from "../../base/bytes.ts";
+import { KIB, MIB, toHex } from "../../base/bytes.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
-import { HASH_BYTES } from "../../content/limits.ts";
 import type { BodyPart } from "../../page/tabs/resumable-body.ts";
 import { readPieces } from "../../platform/store/listed-files.ts";
+import { hashOf, matchesHash } from "../piece-hashes.ts";
 import type { ListedFile } from "./listed-files.ts";
-import { hasLargePieces } from "./player-starts.ts";
 
 /** How much is read from the store in one transaction. */
 const BATCH_BYTES = 1 * MIB;
+/** A part of a piece of this size is worth keeping until another response completes it. */
+const LARGE_PIECE_BYTES = 256 * KIB;
 
 /**
  * What the store has of a range, from its first byte on; undefined when it does not have that. `onUsed` is called at the end,
@@ -122,7 +123,7 @@ export function networkPart(parts: {
   let adoptedEnd = readEnd;
   const adoptPart = () => {
     const from = adoptedEnd % pieceBytes;
-    if (readEnd > adoptedEnd && !anyWrong && hasLargePieces(listed))
+    if (readEnd > adoptedEnd && !anyWrong && pieceBytes >= LARGE_PIECE_BYTES)
       adopt(adoptedEnd, piece.slice(from, from + readEnd - adoptedEnd));
     adoptedEnd = readEnd;
   };
@@ -199,30 +200,4 @@ export function networkPart(parts: {
       return anyMatched && allMatched() && sentEnd >= range.end ? "listed" : "unknown";
     },
   };
-}
-
-/**
- * A part without its first bytes, which the page has from another source already. Undefined unless they are the same, so that
- * no body has bytes of two versions.
- */
-export async function after(sent: Uint8Array, part: BodyPart): Promise<BodyPart | undefined> {
-  let read: Uint8Array = new Uint8Array();
-  while (read.byteLength <= sent.byteLength) {
-    const bytes = await part.read();
-    if (!bytes) return undefined;
-    read = concatBytes([read, bytes]);
-  }
-  if (!equalBytes(read.subarray(0, sent.byteLength), sent)) return undefined;
-  const unread = [read.subarray(sent.byteLength)];
-  return { read: async () => unread.pop() ?? part.read(), cancel: () => part.cancel() };
-}
-
-/** The SHA-256 that a piece must have. */
-function hashOf({ hashes }: ListedFile, piece: number): Uint8Array {
-  return hashes.subarray(piece * HASH_BYTES, (piece + 1) * HASH_BYTES);
-}
-
-async function matchesHash(listed: ListedFile, piece: number, bytes: Uint8Array): Promise<boolean> {
-  const digest = await crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>);
-  return equalBytes(new Uint8Array(digest), hashOf(listed, piece));
 }

@@ -1,25 +1,22 @@
 import { MIB } from "../../base/bytes.ts";
 import { isCompressible } from "../../base/http.ts";
-import { second } from "../../base/time.ts";
+import { WORTH_CANCELLING_MS } from "../../client/deadlines.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
-import { type BodyPart, firstByteOf } from "../../page/tabs/resumable-body.ts";
+import { after, type BodyPart, firstByteOf } from "../../page/tabs/resumable-body.ts";
 import { compressionOf, probeCompression } from "../../platform/origin/compression.ts";
 import type { Compression } from "../../platform/origin/port.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
-import { after, gapEnd, type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
+import type { Match } from "../response-match.ts";
+import { gapEnd, type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
 import type { LeaderSource, LeaderSourceParts } from "./leader-source.ts";
 import { fetchNetwork } from "./network.ts";
 import type { NetworkLoads } from "./network-loads.ts";
-import type { Match, Validation } from "./validation.ts";
+import type { Validation } from "./validation.ts";
 
 /** A rest of this share of a file is taken to be smaller than the compressed file, where the origin states no size. */
 const SMALL_REST_SHARE = 1 / 32;
 
-/**
- * A cancelled response loses what is in flight and in buffers, about a megabyte on a home line. Within their deadline, peers make
- * up for that only in a long rest.
- */
-const WORTH_CANCELLING_MS = 2.5 * second;
+/** See `WORTH_CANCELLING_MS`. */
 const WORTH_CANCELLING_BYTES = 16 * MIB;
 
 /** Repeats an attempt to get the rest of a body from the origin. */
@@ -141,7 +138,9 @@ export class BodySources {
   async #compressedWhole({ start, end }: ByteRange): Promise<Response | undefined> {
     const { request, listed } = this.#parts;
     const { url, headers, credentials } = request;
-    const { sizeBytes, mediaType } = listed;
+    const { sizeBytes, mediaType, storedBytes } = listed;
+    // A range would be one of the stored file.
+    if (storedBytes !== undefined) return this.#validation.fetch({});
     if (headers.has("range") || !isCompressible(mediaType) || end - start <= sizeBytes * SMALL_REST_SHARE)
       return undefined;
     this.#compression ??= probeCompression((init) => fetchNetwork(url, { ...init, credentials }), sizeBytes);

@@ -3,13 +3,14 @@ import { second } from "../../base/time.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { type BodyPart, bodyPartOf } from "../../page/tabs/resumable-body.ts";
 import { resultWithin, sleep, within } from "../../platform/timers.ts";
+import { canBeMatched } from "../response-match.ts";
 import { BodySources } from "./body-sources.ts";
 import { isSavedByBrowsers } from "./download-headers.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { LeaderSource } from "./leader-source.ts";
 import type { DownloadLink } from "./messages.ts";
 import { Responder, type ResponderParts } from "./responder.ts";
-import { canBeMatched, Validation } from "./validation.ts";
+import { Validation } from "./validation.ts";
 
 /** A Service Worker that the click has woken learns within this time which page leads. */
 const LEADER_WAIT_MS = second / 4;

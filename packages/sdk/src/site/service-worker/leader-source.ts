@@ -2,6 +2,7 @@ import { second } from "../../base/time.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import type { Playback } from "../../client/segments/playback.ts";
+import { decodedUrl } from "../../content/decoded-files.ts";
 import type { BodyPart } from "../../page/tabs/resumable-body.ts";
 import type { Leader, Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";
@@ -20,6 +21,8 @@ export interface LeaderSourceParts {
   readonly pageId: string;
   readonly listed: ListedFile;
   readonly leaders: Leaders;
+  /** See `CallerInit`. */
+  readonly mayWaitMs?: number | undefined;
 }
 
 /** The leader tab as the source for one request. It avoids a leader that has refused or failed that request. */
@@ -89,15 +92,15 @@ export class LeaderSource {
     if (!leader) return undefined;
     this.#attempts++;
     this.#silencesBefore = leader.silences;
-    const { request, listed, leaders } = this.#parts;
+    const { request, listed, leaders, mayWaitMs } = this.#parts;
     // The engine requests what peers lack from the origin by this URL.
-    const { url } = request;
+    const url = listed.storedBytes === undefined ? request.url : decodedUrl(request.url);
     const range = start === 0 && end === listed.sizeBytes ? null : `bytes=${start}-${end - 1}`;
     leaders.watchPages();
     const playback = this.#playback;
     const isRest = range !== null && !request.headers.has("range");
     const response = await leader.remote.fetch(
-      { url, range, playback, ...(isRest && { isRest }) },
+      { url, range, playback, ...(isRest && { isRest }), ...(mayWaitMs && { mayWaitMs }) },
       this.#takenWithinMs(leader),
     );
     const etag = planResponse(listed, null)?.headers.get("etag");

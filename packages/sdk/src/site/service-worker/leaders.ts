@@ -76,6 +76,11 @@ export class Leaders {
     return this.#leaders.get(manifest);
   }
 
+  /** How much waits for the next leader. */
+  get queuedBytes(): number {
+    return this.#queuedBytes;
+  }
+
   /** Settles when there is another leader, or one replies again, or reports whether it has peers. */
   get changed(): Promise<void> {
     return this.#change.promise;

@@ -1,8 +1,7 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import type { ListedFileEntry, ListedFiles } from "../../client/manifest/listed-files.ts";
 import { UrlMap } from "../../client/manifest/url-map.ts";
-import { isMarked } from "../../platform/origin/mark.ts";
-import { isPersonal } from "../../platform/origin/personal.ts";
+import { isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import { deleteCatalogue, readCatalogues } from "../../platform/store/listed-files.ts";
 import { keyOf } from "../../platform/urls.ts";
 import { isPublished, isServed } from "./published-manifests.ts";
@@ -25,6 +24,8 @@ export interface ListedFile {
   readonly isCurrent: () => Promise<boolean>;
   /** An element with `data-rivulet` names it, by which the site's owner vouches that it matches the manifest. */
   readonly isOptedIn: boolean;
+  /** Set for the decoded form of a file that is stored compressed: the size of that file. */
+  readonly storedBytes?: number | undefined;
 }
 
 interface KnownManifest extends ListedFiles {
@@ -63,7 +64,8 @@ export class KnownManifests {
       const [listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes, version] = entry;
       const isCurrent = () => isPublished(version ?? { url: manifest, content });
       const file = { listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes, isCurrent };
-      return { ...file, url: key, manifest, publishedAt, isOptedIn: this.#optedIn.has(key) };
+      const decoded = isDecoded(url) && { storedBytes: byUrl.get(storedUrl(url))?.[1] };
+      return { ...file, url: key, manifest, publishedAt, isOptedIn: this.#optedIn.has(key), ...decoded };
     }
     return undefined;
   }
@@ -116,28 +118,3 @@ export class KnownManifests {
     this.#known.set(manifest, { ...files, byUrl: new UrlMap(files.rules, entries) });
   }
 }
-
-/** A request that peers could serve. */
-export interface FileRequest {
-  readonly url: string;
-  /** The Range header; null for the whole file. */
-  readonly range: string | null;
-}
-
-/** Undefined for a request that only the origin can serve, or whose page wants the origin's own response. */
-export function fileRequestOf(request: Request, origin: string): FileRequest | undefined {
-  const { method, mode, credentials, cache, redirect, destination, headers, url } = request;
-  if (method !== "GET" || mode === "navigate" || !url.startsWith(`${origin}/`)) return undefined;
-  // The engine's own request.
-  if (isMarked(url)) return undefined;
-  // Requests of same-origin elements include credentials too, but not in mode `cors`: here the page asked for it.
-  if (mode === "cors" && credentials === "include") return undefined;
-  // The page wants to see redirects.
-  if (redirect !== "follow") return undefined;
-  if (["no-store", "reload", "no-cache", "only-if-cached"].includes(cache)) return undefined;
-  if (destination === "image" && [...headers.keys()].some((name) => IMAGE_HINTS.test(name))) return undefined;
-  return isPersonal(headers) ? undefined : { url, range: headers.get("range") };
-}
-
-/** Client hints: sent only to origins that opted in, which then choose images by them, even without `Vary`. */
-const IMAGE_HINTS = /^sec-ch-(dpr|width|viewport)/;

@@ -17,6 +17,8 @@ import type { CacheQuery } from "../seeding/cache-reader.ts";
  *     playing ───────────────────▶       what the page's players began to load before it controlled the page
  *     guarded ───────────────────▶       this page has `authHeaders`: no other page's engine may get its files
  *     waiting ───────────────────▶       this page waits for a peer, with this version of the manifest
+ *     large ─────────────────────▶       this page is about to load a large file of this manifest
+ *           ◀─────────────────────  what it knows of that file, over the transferred port
  *     lead  ─────────────────────▶       this page leads; its engine is reached over the transferred port:
  *           ◀─────────────────────  serving: listed files are served from now on
  *     company ───────────────────▶       whether the engine has peers
@@ -54,6 +56,8 @@ export type ToServiceWorker =
   | { readonly rivulet: "here" }
   | { readonly rivulet: "guarded" }
   | WaitingMessage
+  /** `isPlayed`: by a `<video>` or `<audio>`. */
+  | { readonly rivulet: "large"; readonly url: string; readonly manifest: string; readonly isPlayed: boolean }
   | {
       readonly rivulet: "claim";
       /** URLs of what the page's players have started to load. */
@@ -92,6 +96,9 @@ export type ToServiceWorker =
   | { readonly rivulet: "awake" }
   | { readonly rivulet: "forget" }
   | { readonly rivulet: "leave"; readonly manifest: string };
+
+/** `has-peers`: the file is listed, and its leader has peers. */
+export type LargeFileReply = "unlisted" | "listed" | "has-peers";
 
 export interface DownloadLink {
   readonly url: string;

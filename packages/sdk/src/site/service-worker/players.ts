@@ -1,8 +1,9 @@
 import { PLAYERS } from "../../platform/store/indexeddb-records.ts";
 import { keyOf } from "../../platform/urls.ts";
 import { isWholeMedia } from "../media-urls.ts";
+import type { FileRequest } from "./file-request.ts";
 import type { Pages } from "./leaders.ts";
-import type { FileRequest, ListedFile } from "./listed-files.ts";
+import type { ListedFile } from "./listed-files.ts";
 import { PersistentMap } from "./persistent-map.ts";
 
 const STREAM = "stream";

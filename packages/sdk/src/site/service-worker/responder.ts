@@ -4,17 +4,19 @@ import { second } from "../../base/time.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import type { Playback } from "../../client/segments/playback.ts";
+import { storedUrl } from "../../content/decoded-files.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../../page/tabs/resumable-body.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import { resultWithin, within } from "../../platform/timers.ts";
+import { canBeMatched } from "../response-match.ts";
 import { BodySources, type BodySourcesParts } from "./body-sources.ts";
 import { copiedBody } from "./copied-body.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { CHECK_PEERS_EVERY_MS, LeaderSource } from "./leader-source.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
-import type { PlayerStart } from "./player-starts.ts";
-import { canBeMatched, headersOf, mayBeStale, type OriginHeads, Validation } from "./validation.ts";
+import { fetchForPlayer, type PlayerRanges } from "./player-ranges.ts";
+import { headersOf, mayBeStale, type OriginHeads, Validation } from "./validation.ts";
 
 /** An origin that takes longer for the probe is not waited for before peers are tried. */
 const SLOW_PROBE_MS = second;
@@ -43,11 +45,11 @@ export interface ResponderParts extends BodySourcesParts {
   readonly isPlayer: boolean;
   /** The browser can resume a download of its own, so a response is not made synthetic just to seed it. */
   readonly isDownload?: boolean;
-  /** For a player's range of a file with large pieces. */
-  readonly start?: PlayerStart | undefined;
+  /** Set for a player's range of a large file. */
+  readonly playerRanges?: PlayerRanges | undefined;
 }
 
-interface PageResponse {
+export interface PageResponse {
   readonly response: Response;
   /** True when the Service Worker constructed the response, false when it is the network's own. */
   readonly isSynthetic: boolean;
@@ -60,9 +62,10 @@ interface PageResponse {
  */
 export class Responder {
   readonly #parts: ResponderParts;
-  /** What the response has: the requested range, or a player's beginning of it. */
-  #range: ByteRange;
-  #isBeginning = false;
+  /** What the response has: the requested range, or a player's next part of it. */
+  readonly #range: ByteRange;
+  /** A player waits for this part, at startup or after a seek. */
+  readonly #isBeginning: boolean;
   readonly #request: Request;
   readonly #listed: ListedFile;
   readonly #validation: Validation;
@@ -70,40 +73,32 @@ export class Responder {
   readonly #sources: BodySources;
 
   constructor(parts: ResponderParts) {
+    const { request, range, listed, playerRanges } = parts;
+    const isPlaying = playerRanges?.isPlaying(range);
+    const isSeek = parts.isPlayer && range.start > 0 && !isPlaying;
     this.#parts = parts;
-    this.#request = parts.request;
-    this.#range = parts.range;
-    this.#listed = parts.listed;
-    const isSeek = parts.isPlayer && parts.range.start > 0 && !parts.start?.isPlaying(parts.range);
-    this.#validation = new Validation(parts.request, parts.listed, parts.heads);
+    this.#request = request;
+    this.#range = playerRanges?.cut(range, listed.pieceBytes) ?? range;
+    this.#listed = listed;
+    this.#validation = new Validation(request, listed, parts.heads);
     this.#leader = new LeaderSource(parts, isSeek ? SEEK : undefined);
     this.#sources = new BodySources(parts, this.#leader, this.#validation);
+    this.#isBeginning = isPlaying === false && !this.#leader.waitsForPeers;
+    if (playerRanges)
+      this.#sources.keepToNetwork((bytes) => range.start === 0 && playerRanges.sawFileStart(bytes));
   }
 
   async get(): Promise<PageResponse> {
-    const response = await this.#respond();
-    this.#parts.start?.responded(this.#range);
-    return response;
-  }
-
-  async #respond(): Promise<PageResponse> {
     const known = this.#parts.heads.get(this.#listed);
     if (!known && !this.#isWorthProbing) return this.#fromNetwork();
-    if (!known && this.#listed.isOptedIn) await within(ELEMENT_WAIT_MS, this.#leader.ready());
+    if (!known && this.#listed.isOptedIn && !this.#isBeginning)
+      await within(ELEMENT_WAIT_MS, this.#leader.ready());
     if (!known && !this.#leader.hasPeers) return this.#fromNetwork();
     // The origin completes a response in whole pieces, which may be several times a small range.
     if (this.#isSmallRange && !(await this.#sources.canDoWithoutOrigin(this.#range)))
       return this.#fromNetwork();
     const isStored = await this.#sources.isStored(this.#range);
-    const { start } = this.#parts;
-    if (
-      start &&
-      !isStored &&
-      !start.isPlaying(this.#range) &&
-      this.#leader.hasPeers &&
-      !this.#leader.waitsForPeers
-    )
-      return this.#fromBeginning(start);
+    if (this.#isBeginning && !isStored) return this.#fromNetwork();
     const isAvailable = isStored || (await this.#leader.availability(this.#range)) !== "none";
     if (!isAvailable && !this.#mayShareDownload) return this.#fromNetwork();
     const validation = this.#validation;
@@ -136,7 +131,7 @@ export class Responder {
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
     const isLikely = isAvailable && (this.#parts.heads.lastWasListed || this.#listed.isOptedIn);
     const isEarly =
-      !isPrecompressed(this.#listed.listedUrl) &&
+      !isPrecompressed(storedUrl(this.#listed.listedUrl)) &&
       (isLikely || !(await resultWithin(SLOW_PROBE_MS, validated)));
     const early = isEarly ? this.#sources.fromStoreOrLeader(this.#range) : undefined;
     const outcome = await validated;
@@ -155,7 +150,7 @@ export class Responder {
       .finally(() => {
         hasResponded = true;
       });
-    while (this.#isWorthProbing && !hasResponded) {
+    while (this.#isWorthProbing && !this.#isBeginning && !hasResponded) {
       if (this.#leader.hasPeers) await within(CHECK_PEERS_EVERY_MS, fetching);
       else await Promise.race([fetching, this.#parts.leaders.changed]);
       if (hasResponded || !this.#leader.hasPeers) continue;
@@ -168,27 +163,12 @@ export class Responder {
     return this.#fromOutcome(await fetching);
   }
 
-  /** See `PlayerStart`. */
-  async #fromBeginning(start: PlayerStart): Promise<PageResponse> {
-    this.#range = start.beginning(this.#range);
-    this.#isBeginning = true;
-    this.#sources.keepToNetwork((bytes) => this.#range.start === 0 && start.sawFileStart(bytes));
-    return this.#fromOutcome(await this.#fetchUntil(null).catch(failure));
-  }
-
   /** Sends the page's request to the network. */
-  #fetchUntil(signal: AbortSignal | null): Promise<Response> {
+  #fetchUntil(signal: AbortSignal): Promise<Response> {
     const request = this.#request;
-    if (!this.#parts.isPlayer || !request.headers.has("range")) return fetchNetwork(request, { signal });
-    // `fetch` with a signal copies the request, and the copy of an element's request has no Range header.
-    const { url, credentials, referrer, referrerPolicy } = request;
-    const headers = new Headers(request.headers);
-    if (this.#isBeginning) headers.set("range", `bytes=${this.#range.start}-${this.#range.end - 1}`);
-    const init: RequestInit = { headers, credentials, referrer, referrerPolicy, signal, redirect: "manual" };
-    // Only the element's own request may follow a redirect to another site.
-    return fetchNetwork(url, init).then((response) =>
-      response.type === "opaqueredirect" ? fetchNetwork(request) : response,
-    );
+    const isPlayersRange = this.#parts.isPlayer && request.headers.has("range");
+    const range = this.#parts.playerRanges && this.#range;
+    return isPlayersRange ? fetchForPlayer(request, range, signal) : fetchNetwork(request, { signal });
   }
 
   /**
@@ -214,7 +194,7 @@ export class Responder {
     if (known && !mayBeStale(known)) return undefined;
     if (known && headersOf(known).has("content-type")) return headersOf(known);
     const isUsable = this.#listed.mediaType || !NEEDS_TYPE.has(this.#request.destination);
-    if (!isUsable || isPrecompressed(this.#listed.listedUrl)) return undefined;
+    if (!isUsable || isPrecompressed(storedUrl(this.#listed.listedUrl))) return undefined;
     return planResponse(this.#listed, null)?.headers;
   }
 
@@ -278,7 +258,7 @@ export class Responder {
     const { start, end } = this.#range;
     const isPart = this.#request.headers.has("range");
     const headers = new Headers(originHeaders);
-    headers.set("content-length", String(end - start));
+    headers.set("content-length", String(this.#listed.storedBytes ?? end - start));
     headers.delete("content-range");
     if (isPart) headers.set("content-range", `bytes ${start}-${end - 1}/${this.#listed.sizeBytes}`);
     const ended = this.#parts.keepAlive.begin();

@@ -1,15 +1,19 @@
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
+import { decodedUrl } from "../../content/decoded-files.ts";
 import type { Load } from "../../platform/loads.ts";
+import { EarlyPlayers } from "./early-players.ts";
+import type { FileRequest } from "./file-request.ts";
 import type { KeepAlive } from "./keep-alive.ts";
+import { LeaderSource, type LeaderSourceParts } from "./leader-source.ts";
 import { Leaders, type Pages } from "./leaders.ts";
-import type { FileRequest, KnownManifests, ListedFile } from "./listed-files.ts";
+import type { KnownManifests, ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
 import { NetworkLoads } from "./network-loads.ts";
 import { PartLookups } from "./part-lookups.ts";
 import type { PeerHistory } from "./peer-history.ts";
-import { PlayerStarts } from "./player-starts.ts";
+import { AllPlayerRanges, fetchForPlayer, type PlayerRanges } from "./player-ranges.ts";
 import { isPlayer, type Players } from "./players.ts";
-import { LARGE_FILE_BYTES, Responder } from "./responder.ts";
+import { LARGE_FILE_BYTES, type PageResponse, Responder } from "./responder.ts";
 import type { FetchEvent } from "./scope.ts";
 import type { OriginHeads } from "./validation.ts";
 
@@ -21,41 +25,61 @@ export interface RouterParts {
   readonly peerHistory: PeerHistory;
 }
 
+interface Wanted {
+  readonly listed: ListedFile;
+  readonly range: ByteRange;
+}
+
+/** What is known of a file that a page has named. */
+const NAMED = { isOptedIn: false, mediaType: undefined };
+
 /** Leads a request, or its bytes, to the leader of the manifest that lists it, or leaves it to the network. */
 export class Router {
   readonly manifests: KnownManifests;
   readonly leaders: Leaders;
   readonly partLookups: PartLookups;
+  readonly earlyPlayers: EarlyPlayers;
   readonly loads = new NetworkLoads((load) => this.report(load));
   readonly #parts: RouterParts;
-  readonly #starts = new PlayerStarts();
+  readonly #playerRanges = new AllPlayerRanges();
 
   constructor(parts: RouterParts, manifests: KnownManifests) {
     this.#parts = parts;
     this.manifests = manifests;
     this.leaders = new Leaders(parts.pages, (manifest, had) => parts.peerHistory.record(manifest, had));
     this.partLookups = new PartLookups(manifests, this.leaders);
+    this.earlyPlayers = new EarlyPlayers(this.leaders, parts.keepAlive);
   }
 
   /** Tells the leader of the manifest that lists the URL. False when none does. */
   report(load: Load): boolean {
-    const listed = this.manifests.find(load.url);
-    if (listed) this.leaders.report(listed.manifest, load);
-    return listed !== undefined;
+    const manifest = this.manifests.find(load.url)?.manifest ?? this.earlyPlayers.manifestOf(load.url);
+    if (manifest) this.leaders.report(manifest, load);
+    return manifest !== undefined;
   }
 
   /** Undefined for a request that is left to the network. */
   respond(event: FetchEvent, fileRequest: FileRequest): Promise<Response> | undefined {
     const { request, clientId } = event;
     const { players } = this.#parts;
-    const listed = this.manifests.find(fileRequest.url);
+    const listed = this.#find(fileRequest);
     const range = listed && rangeOf(fileRequest, listed);
     const wanted =
       listed && range && this.#isWorthwhile(listed, range, request) ? { listed, range } : undefined;
-    if (isPlayer(request) && !players.isHandled(clientId, fileRequest, wanted?.listed)) return undefined;
-    if (wanted) return this.#serve(event, fileRequest, wanted);
-    // The file was listed when the player began, which therefore needs a synthetic response (players.ts).
-    return isPlayer(request) ? fetchNetwork(request).then(asSynthetic) : undefined;
+    if (!isPlayer(request)) return wanted && this.#serve(event, wanted).then(({ response }) => response);
+    const manifest = listed ? wanted?.listed.manifest : this.earlyPlayers.manifestOf(fileRequest.url);
+    if (!players.isHandled(clientId, fileRequest, manifest ? (listed ?? NAMED) : undefined)) return undefined;
+    if (manifest) this.earlyPlayers.requested(manifest);
+    return this.#servePlayer(event, fileRequest, wanted);
+  }
+
+  /** A file that is stored compressed is taken to reach the page decoded, unless the origin has sent it as it is. */
+  #find({ url, range }: FileRequest): ListedFile | undefined {
+    const { heads } = this.#parts;
+    const stored = this.manifests.find(url);
+    const decoded = stored && range === null ? this.manifests.find(decodedUrl(url)) : undefined;
+    if (!stored || !decoded) return stored;
+    return (heads.get(decoded)?.isListed ?? !heads.get(stored)?.isListed) ? decoded : stored;
   }
 
   /** Whether handling the request may beat the browser's own fetch. It does not when no peer has a small file. */
@@ -70,20 +94,53 @@ export class Router {
     return this.leaders.get(listed.manifest)?.hasPeers || peerHistory.mayHavePeers(listed.manifest);
   }
 
+  // There is no `waitUntil` for the body's end: Chromium ends an event after five minutes, and its response with it, but not a
+  // response whose event is over.
   async #serve(
     { request, clientId }: FetchEvent,
+    wanted: Wanted,
+    playerRanges?: PlayerRanges,
+  ): Promise<PageResponse> {
+    const { leaders, loads } = this;
+    const parts = { ...this.#parts, ...wanted, leaders, loads, request, pageId: clientId, playerRanges };
+    const stored = wanted.listed.storedBytes === undefined ? undefined : await this.#storedOnPeers(parts);
+    const mayWaitMs = playerRanges?.leadMs(wanted.range, loads.bytesPerSecond);
+    return new Responder({ ...parts, ...stored, mayWaitMs, isPlayer: isPlayer(request) }).get();
+  }
+
+  /** Peers have the stored form of a file only if its origin sends no Content-Encoding. */
+  async #storedOnPeers(parts: LeaderSourceParts): Promise<Wanted | undefined> {
+    const listed = this.#parts.heads.get(parts.listed) ? undefined : this.manifests.find(parts.request.url);
+    if (!listed) return undefined;
+    const range = { start: 0, end: listed.sizeBytes };
+    const leader = new LeaderSource({ ...parts, listed }, undefined);
+    return leader.hasPeers && (await leader.availability(range)) !== "none" ? { listed, range } : undefined;
+  }
+
+  /** Once a player has had a synthetic response, it needs them to the end, even if its file is not listed (players.ts). */
+  async #servePlayer(
+    event: FetchEvent,
     fileRequest: FileRequest,
-    wanted: { readonly listed: ListedFile; readonly range: ByteRange },
+    wanted: Wanted | undefined,
   ): Promise<Response> {
-    const parts = { ...this.#parts, ...wanted, request, isPlayer: isPlayer(request), pageId: clientId };
-    const start =
-      parts.isPlayer && fileRequest.range !== null ? this.#starts.of(clientId, wanted.listed) : undefined;
-    const responder = new Responder({ ...parts, leaders: this.leaders, loads: this.loads, start });
-    // There is no `waitUntil` for the body's end: Chromium ends an event after five minutes, and its response with it, but not a
-    // response whose event is over.
-    const { response, isSynthetic } = await responder.get();
-    if (!parts.isPlayer || isSynthetic) return response;
-    return parts.players.startedByNetwork(clientId, fileRequest) ? response : asSynthetic(response);
+    const { clientId } = event;
+    const ranges = this.#playerRanges.of(clientId, fileRequest.url);
+    const isCut = fileRequest.range !== null && (wanted?.listed.sizeBytes ?? 0) >= LARGE_FILE_BYTES;
+    const { response, isSynthetic } = await (wanted
+      ? this.#serve(event, wanted, isCut ? ranges : undefined)
+      : this.#serveUnlisted(event.request, ranges));
+    ranges.responds(response);
+    if (isSynthetic || this.#parts.players.startedByNetwork(clientId, fileRequest)) return response;
+    return response.ok ? new Response(response.body, response) : response;
+  }
+
+  /** On a first visit, the manifest is not known before the page runs an engine. */
+  async #serveUnlisted(request: Request, ranges: PlayerRanges): Promise<PageResponse> {
+    const [, first, last] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.get("range") ?? "") ?? [];
+    const range = { start: Number(first), end: last ? Number(last) + 1 : Number.POSITIVE_INFINITY };
+    const response = await (first ? fetchForPlayer(request, ranges.cut(range)) : fetchNetwork(request));
+    if (response.status !== 206) return { response, isSynthetic: false };
+    return { response: this.earlyPlayers.copied(request.url, response), isSynthetic: true };
   }
 }
 
@@ -92,8 +149,4 @@ function rangeOf({ range }: FileRequest, listed: ListedFile): ByteRange | undefi
   const plan = planResponse(listed, range);
   if (!plan || (range !== null && plan.status !== 206)) return undefined;
   return plan.range.end > plan.range.start ? plan.range : undefined;
-}
-
-function asSynthetic(response: Response): Response {
-  return response.ok ? new Response(response.body, response) : response;
 }

@@ -1,7 +1,5 @@
 import { second } from "../../base/time.ts";
 import { hasRivuletName, STAND_IN } from "../../page/service-worker-name.ts";
-import type { Heartbeat } from "../../page/tabs/election.ts";
-import { tabsName } from "../../page/tabs/site-tabs.ts";
 import { type Load, observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
 import { isPersonal } from "../../platform/origin/personal.ts";
@@ -13,9 +11,10 @@ import { isPlaylist, isWholeMedia } from "../media-urls.ts";
 import { readCache } from "../seeding/cache-reader.ts";
 import { sendParts, sendWhole } from "../seeding/remote-cache.ts";
 import { Downloads } from "./downloads.ts";
+import { fileRequestOf } from "./file-request.ts";
 import { KeepAlive } from "./keep-alive.ts";
-import { fileRequestOf, type ListedFile } from "./listed-files.ts";
-import type { DownloadReport, ToServiceWorker } from "./messages.ts";
+import type { ListedFile } from "./listed-files.ts";
+import type { DownloadReport, LargeFileReply, ToServiceWorker } from "./messages.ts";
 import { NativeStreams } from "./native-streams.ts";
 import { fetchNetwork } from "./network.ts";
 import { NextPages } from "./next-pages.ts";
@@ -27,6 +26,7 @@ import { isServed } from "./published-manifests.ts";
 import type { FetchEvent, ServiceWorkerScope } from "./scope.ts";
 import { yieldToSiteServiceWorker } from "./site-service-worker.ts";
 import { OriginHeads } from "./validation.ts";
+import { wakePages } from "./wake.ts";
 
 /*
  * `rivulet-sw.js`: serves requests for the files that the manifest lists. A Service Worker has no WebRTC, so it fetches
@@ -128,6 +128,9 @@ scope.addEventListener("message", (event) => {
       peerHistory.record(message.manifest, false);
       if (isStandalone) wakeForSiteWorker(message.manifest);
       return event.waitUntil(manifests.dropOutdated(message.manifest, message.content));
+    case "large":
+      if (isStandalone) wakeForSiteWorker(message.manifest);
+      return event.waitUntil(loaded.then(() => event.ports[0]?.postMessage(nameLargeFile(pageId, message))));
     case "here":
       return event.ports[0]?.postMessage("here");
     case "claim":
@@ -195,15 +198,25 @@ async function claim(
   return scope.clients.claim();
 }
 
+function nameLargeFile(
+  pageId: string,
+  { url, manifest, isPlayed }: Extract<ToServiceWorker, { rivulet: "large" }>,
+): LargeFileReply {
+  const { manifests, leaders, earlyPlayers } = routes.of(pageId);
+  if (isPlayed) earlyPlayers.name(url, manifest);
+  // A page that has registered this Service Worker early sends no `waiting`, and `retireIfRemoved` needs its manifest.
+  if (isPlayed && !leaders.get(manifest)) peerHistory.record(manifest, false);
+  const listed = manifests.find(url);
+  if (!listed) return "unlisted";
+  return leaders.get(listed.manifest)?.hasPeers ? "has-peers" : "listed";
+}
+
 /** The site's own Service Worker needs an awake page to replace this one (service-worker-handover.ts). */
 function wakeForSiteWorker(manifest: string): void {
   const registration = scope.registration as ServiceWorkerRegistration;
   const check = () => {
     const next = registration.installing ?? registration.waiting;
-    if (!next || hasRivuletName(next)) return;
-    const tabs = new BroadcastChannel(tabsName({ manifest }));
-    tabs.postMessage({ type: "awake?" } satisfies Heartbeat);
-    tabs.close();
+    if (next && !hasRivuletName(next)) wakePages(manifest);
   };
   registration.onupdatefound = check;
   check();

@@ -1,13 +1,11 @@
 import { equalBytes } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
-import { variesByVisitor } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
-import { lifetimeMs, mayBeEdited } from "../../platform/origin/freshness.ts";
-import { isPrivate } from "../../platform/origin/personal.ts";
-import { contentEncoding } from "../../platform/origin/responses.ts";
+import { lifetimeMs } from "../../platform/origin/freshness.ts";
 import { HEADS } from "../../platform/store/indexeddb-records.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
+import { compareResponse, type Match } from "../response-match.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
 import { PersistentMap } from "./persistent-map.ts";
@@ -64,6 +62,7 @@ export class Validation {
   /** For a file of which nothing is known: requests one byte. */
   async probe(): Promise<Headers | Response> {
     const isCurrent = this.#listed.isCurrent();
+    if (this.#listed.storedBytes !== undefined) return this.#probeDecoded(isCurrent);
     const response = await this.fetch({ range: "bytes=0-0" }).catch(() => undefined);
     // One byte of a pre-compressed file cannot be decoded, which looks like a network error.
     if (!response) return fetchNetwork(this.#request);
@@ -76,6 +75,13 @@ export class Validation {
     if (status < 400 && this.compare(response) !== "listed")
       this.#heads.record(this.#listed, headers, { isListed: false, isCached: false });
     return fetchNetwork(this.#request);
+  }
+
+  /** No range of a file that is stored compressed can be decoded, so this sends HEAD. */
+  async #probeDecoded(isCurrent: Promise<boolean>): Promise<Headers | Response> {
+    const head = await this.fetch({}, "HEAD").catch(() => undefined);
+    const isListed = head && (await this.confirms(head, isCurrent));
+    return isListed ? this.#accept(head.headers) : fetchNetwork(this.#request);
   }
 
   /** Validates before the page's request, for `revalidate`. With HEAD, an origin that ignores ranges sends no body. */
@@ -136,38 +142,6 @@ export class Validation {
     const init: RequestInit = { method, headers, credentials, referrer, referrerPolicy };
     return fetchNetwork(url, { ...init, cache: "no-store", redirect: "manual" });
   }
-}
-
-/**
- * What a response's headers say about a file. `listed`: they agree with the manifest, which is no proof (see `confirms`).
- * `same-length`: it may have been edited since. `other`: it is another file, or one that was chosen for this visitor.
- * `unknown`: they say nothing.
- */
-export type Match = "listed" | "same-length" | "other" | "unknown";
-
-/** False where no response would be `listed`. */
-export function canBeMatched(listed: ListedFile): boolean {
-  return listed.publishedAt !== undefined || !mayBeEdited(listed, null);
-}
-
-export function compareResponse(
-  { status, headers, redirected, type }: Response,
-  listed: ListedFile,
-  isProved: boolean,
-): Match {
-  if (redirected || /^opaque/.test(type) || (status !== 200 && status !== 206)) return "other";
-  if (variesByVisitor(headers.get("vary"))) return "other";
-  if (isPrivate(headers) && !listed.isOptedIn) return "other";
-  const isPart = status === 206;
-  // Browsers request parts without compression. An origin that compresses them all the same stores the file compressed.
-  if (isPart && contentEncoding(headers)) return "other";
-  // The Content-Length of a compressed response is that of its compressed form.
-  const length = isPart
-    ? /\/(\d+)$/.exec(headers.get("content-range") ?? "")?.[1]
-    : !contentEncoding(headers) && headers.get("content-length");
-  if (!length) return "unknown";
-  if (Number(length) !== listed.sizeBytes) return "other";
-  return isProved || !mayBeEdited(listed, headers.get("last-modified")) ? "listed" : "same-length";
 }
 
 /** Beyond this the oldest are dropped. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fileRequestOf } from "#sdk/site/service-worker/listed-files.ts";
+import { fileRequestOf } from "#sdk/site/service-worker/file-request.ts";
 
 const ORIGIN = "https://site.example";
 const URL_A = `${ORIGIN}/a.png?v=2`;

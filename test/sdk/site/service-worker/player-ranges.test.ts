@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { KIB } from "#sdk/base/bytes.ts";
+import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { planResponse } from "#sdk/client/responses/response.ts";
-import { PlayerStarts } from "#sdk/site/service-worker/player-starts.ts";
+import { PlayerRanges } from "#sdk/site/service-worker/player-ranges.ts";
 import { Responder } from "#sdk/site/service-worker/responder.ts";
 import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
 import { bytesOf, deferred, resourceOf } from "../../../support/client/sample.ts";
@@ -10,7 +10,7 @@ import { bytesIn } from "../../../support/client/site.ts";
 import { fakeNetwork } from "../../../support/site/fake-network.ts";
 import { listedOf, openWorker, VIDEO } from "../../../support/site/worker-stage.ts";
 
-const PIECE = 256 * KIB;
+const PIECE = 1 * MIB;
 const RANDOM = bytesOf(6 * PIECE);
 
 /** An MP4 whose second box is this one. */
@@ -38,17 +38,19 @@ async function openPlayer(t: TestContext, film: Uint8Array, { company = true } =
     },
     { company },
   );
-  const [heads, starts] = [new OriginHeads(), new PlayerStarts()];
+  const [heads, playerRanges] = [new OriginHeads(), new PlayerRanges()];
   const request = async (from: number) => {
     const range = `bytes=${from}-`;
     const responder = new Responder({
-      ...{ listed, leaders, heads, pageId: "a", isPlayer: true, start: starts.of("a", listed) },
+      ...{ listed, leaders, heads, pageId: "a", isPlayer: true, playerRanges },
       request: new Request(VIDEO, { headers: { range } }),
       range: planOf(range).range,
       keepAlive: { begin: () => () => undefined, passedThrough: () => undefined },
       loads: { meter: () => () => undefined },
     });
-    return (await responder.get()).response;
+    const { response } = await responder.get();
+    playerRanges.responds(response);
+    return response;
   };
   /** Reads to the end of the file, as a player does. */
   const play = async (from: number) => {
@@ -128,8 +130,51 @@ test("a changed file's beginning is not continued with the listed one", async (t
   assert.equal(isListed(), false, "the router leaves its next requests to the origin");
 });
 
-test("without peers the origin gets the player's own request", async (t) => {
+test("without peers the origin gets a request for each next part, so that it sends no more than is played", async (t) => {
   const { play, fromOrigin } = await openPlayer(t, RANDOM, { company: false });
   await play(1000);
-  assert.deepEqual(fromOrigin(), ["bytes=1000-"]);
+  assert.deepEqual(fromOrigin(), [`bytes=1000-${2 * PIECE - 1}`, `bytes=${2 * PIECE}-${6 * PIECE - 1}`]);
+});
+
+function part(
+  start: number,
+  end: number,
+  headers: Record<string, string> = {},
+  sizeBytes = 9 * MIB,
+): Response {
+  const range = { "content-range": `bytes ${start}-${end - 1}/${sizeBytes}` };
+  return new Response("", { status: 206, headers: { ...range, ...headers } });
+}
+
+test("before the manifest is known, a player gets 1 MiB at the start and after a seek, and else 2 MiB", () => {
+  const ranges = new PlayerRanges();
+  const next = (start: number) => {
+    const { end } = ranges.cut({ start, end: Number.POSITIVE_INFINITY });
+    ranges.responds(part(start, end));
+    return end;
+  };
+  assert.deepEqual([0, MIB, 5 * MIB + 1].map(next), [MIB, 3 * MIB, 6 * MIB + 256 * KIB]);
+});
+
+test("a player is not given the next part of a file that was replaced since it began", () => {
+  const at = (minute: number) => new Date(Date.UTC(2026, 0, 1, 0, minute)).toUTCString();
+  const continuing = (response: Response) => () => {
+    const ranges = new PlayerRanges();
+    ranges.responds(part(0, MIB, { date: at(30), "last-modified": at(10) }));
+    ranges.responds(response);
+  };
+  assert.throws(continuing(part(MIB, 3 * MIB, { "last-modified": at(31) })), TypeError);
+  assert.throws(continuing(part(MIB, 3 * MIB, { "last-modified": at(10) }, 8 * MIB)), TypeError);
+  assert.doesNotThrow(continuing(part(MIB, 3 * MIB, { "last-modified": at(11) })), "another machine's copy");
+  assert.doesNotThrow(continuing(part(0, MIB, { "last-modified": at(31) })), "the player begins again");
+});
+
+test("a part may wait until the origin alone would have got to it", (t) => {
+  const now = t.mock.method(performance, "now", () => 1000);
+  const ranges = new PlayerRanges();
+  for (const start of [0, 3 * MIB]) ranges.responds(part(start, start + 3 * MIB));
+  now.mock.mockImplementation(() => 3000);
+  const leadMs = (start: number, bytesPerSecond: number) =>
+    ranges.leadMs({ start, end: 9 * MIB }, bytesPerSecond);
+  assert.deepEqual([leadMs(6 * MIB, MIB), leadMs(6 * MIB, 4 * MIB), leadMs(7 * MIB, MIB)], [4000, 0, 0]);
 });

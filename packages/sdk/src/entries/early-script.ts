@@ -1,0 +1,60 @@
+import { attempt } from "../base/attempt.ts";
+import type { RivuletGlobal } from "../page/global.ts";
+import { deferred, within } from "../platform/timers.ts";
+import { webRtcSupported } from "../platform/webrtc/support.ts";
+import type { Download } from "../site/early/download.ts";
+import { watchFetches } from "../site/early/fetches.ts";
+import { LargeFiles } from "../site/early/large-files.ts";
+import { EARLY_SCRIPT, type EarlyScript, earlyScript, type Leading } from "../site/early/link.ts";
+import { holdPlayers } from "../site/early/players.ts";
+import { takeOver } from "../site/early/takeover.ts";
+import { watchXhrs } from "../site/early/xhr.ts";
+
+/*
+ * `rivulet-early.js`, for pages that load a large file as they open. It runs before the page's own scripts, and keeps those
+ * downloads and players within reach of an engine that starts later.
+ */
+
+const tag = document.currentScript;
+const canShare = webRtcSupported() && attempt(() => navigator.serviceWorker);
+if (tag && canShare && !earlyScript()) start(tag.dataset);
+
+function start(dataset: DOMStringMap): void {
+  const files = new LargeFiles(dataset);
+  const started = deferred();
+  const patienceMs = Number(dataset.patienceMs);
+  const patience = patienceMs > 0 ? within(patienceMs, started.promise) : undefined;
+  // If `rivulet.js` is missing or has failed, nothing is worth waiting for.
+  if (patience)
+    addEventListener("load", () => {
+      const { Rivulet } = window as { readonly Rivulet?: RivuletGlobal };
+      void Promise.resolve(Rivulet?.controlled).then(started.resolve);
+    });
+
+  let leading: Leading | undefined;
+  let waiting: Download[] = [];
+  const takeOverAll = () => {
+    waiting = waiting.filter(({ isOpen }) => isOpen);
+    if (!leading) return;
+    for (const download of waiting.splice(0))
+      void takeOver(download, leading)
+        .catch(() => undefined)
+        .then(() => download.close());
+  };
+  const onDownload = (download: Download) => {
+    waiting.push(download);
+    takeOverAll();
+  };
+  const lead = (given: Leading) => {
+    leading = given;
+    takeOverAll();
+  };
+  const link: EarlyScript = { started: started.resolve, lead };
+  Object.assign(window, { [EARLY_SCRIPT]: link });
+
+  watchFetches({ files, patience, onDownload });
+  watchXhrs(files);
+  // Safari's players decide for themselves when to load.
+  if (dataset.worker && !navigator.vendor.startsWith("Apple"))
+    holdPlayers({ files, worker: dataset.worker, patience });
+}

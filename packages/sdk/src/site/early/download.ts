@@ -1,0 +1,171 @@
+import { attempt } from "../../base/attempt.ts";
+import { concatBytes, MIB } from "../../base/bytes.ts";
+import { type BodyPart, bodyPartOf } from "../../page/tabs/resumable-body.ts";
+
+/** So much is kept for an engine that has not started yet. A download that is further on stays with the origin. */
+const MAX_UNVERIFIED_BYTES = 48 * MIB;
+
+const BODY_READERS = ["arrayBuffer", "blob", "bytes", "json", "text"].filter(
+  (name) => name in Response.prototype,
+);
+
+/** The origin's response to a page's request, passed on as it arrives. Another source can continue it (takeover.ts). */
+export class Download {
+  readonly request: Request;
+  /** The origin's response. Only this object reads its body. */
+  readonly head: Response;
+  /** What the page gets. */
+  readonly response: Response;
+  /** When the headers arrived, by `performance.now()`. */
+  readonly since = performance.now();
+  /** From the origin, decoded. */
+  receivedBytes = 0;
+  /** The origin's response was cancelled for another source. */
+  isTakenOver = false;
+  readonly #abort: AbortController;
+  readonly #unread: Uint8Array[] = [];
+  /** The latest bytes from the origin; undefined once no takeover is possible. */
+  #unverified: Uint8Array[] | undefined = [];
+  #unverifiedBytes = 0;
+  #origin: BodyPart | undefined;
+  #rest: BodyPart | undefined;
+  #reading: Promise<void> | undefined;
+  #end: { readonly error?: unknown } | undefined;
+
+  /** `abort`: of the request to the origin. */
+  constructor(request: Request, head: Response, abort: AbortController) {
+    this.request = request;
+    this.head = head;
+    this.#abort = abort;
+    this.response = this.#likeHead(new Response(this.#body(), head));
+  }
+
+  /** Another source may still continue it. */
+  get isOpen(): boolean {
+    return this.#unverified !== undefined;
+  }
+
+  get unverifiedBytes(): number {
+    return this.#unverifiedBytes;
+  }
+
+  /** Removes and returns the first of the unverified bytes. */
+  takeUnverified(length: number): Uint8Array {
+    const chunks = this.#unverified ?? [];
+    const taken: Uint8Array[] = [];
+    for (let missing = length; missing > 0 && chunks[0]; ) {
+      const [first] = chunks;
+      taken.push(first.subarray(0, missing));
+      if (first.byteLength > missing) chunks[0] = first.subarray(missing);
+      else chunks.shift();
+      missing -= first.byteLength;
+    }
+    this.#unverifiedBytes -= length;
+    return concatBytes(taken);
+  }
+
+  /** Reads the origin's response however slowly the page does, as the browser's own buffer would. */
+  async readAhead(): Promise<void> {
+    while (this.isOpen) await this.#readOrigin();
+  }
+
+  /** Cancels the origin's response. `rest` has the bytes from `receivedBytes` on. */
+  continueWith(rest: BodyPart): void {
+    this.#rest = rest;
+    this.isTakenOver = true;
+    this.close();
+    this.#abort.abort();
+  }
+
+  /** The download stays with its source. */
+  close(): void {
+    this.#unverified = undefined;
+  }
+
+  /** Settles when there is another chunk, the body has ended, or the origin was cancelled. */
+  #readOrigin(): Promise<void> {
+    const onChunk = (chunk: Uint8Array | undefined) => {
+      if (this.isTakenOver) return;
+      if (!chunk) return this.#endWith({});
+      this.#unread.push(chunk);
+      this.#unverified?.push(chunk);
+      this.receivedBytes += chunk.byteLength;
+      this.#unverifiedBytes += chunk.byteLength;
+      if (this.#unverifiedBytes > MAX_UNVERIFIED_BYTES) this.close();
+    };
+    this.#origin ??= bodyPartOf(this.head);
+    this.#reading ??= this.#origin
+      .read()
+      .then(onChunk, (error: unknown) => void (this.isTakenOver || this.#endWith({ error })))
+      .finally(() => {
+        this.#reading = undefined;
+      });
+    return this.#reading;
+  }
+
+  #endWith(end: { readonly error?: unknown }): void {
+    this.#end = end;
+    this.close();
+  }
+
+  async #next(): Promise<Uint8Array | undefined> {
+    while (this.#unread.length === 0 && !this.#end && !this.#rest) await this.#readOrigin();
+    this.request.signal.throwIfAborted();
+    if (this.#unread.length > 0) return this.#unread.shift();
+    if (this.#end && "error" in this.#end) throw this.#end.error;
+    return this.#rest?.read().catch((cause: unknown) => {
+      const error = new TypeError("network error", { cause });
+      this.#end ??= { error };
+      throw error;
+    });
+  }
+
+  #body(): ReadableStream<Uint8Array> {
+    const { signal } = this.request;
+    const source = {
+      start: (controller: ReadableByteStreamController) =>
+        signal.addEventListener("abort", () => {
+          this.#endWith({ error: signal.reason });
+          controller.error(signal.reason);
+        }),
+      pull: async (controller: ReadableByteStreamController) => {
+        const chunk = await this.#next();
+        // The stream detaches the chunk's whole buffer.
+        const isShared = this.isOpen || chunk?.byteLength !== chunk?.buffer.byteLength;
+        if (chunk) return controller.enqueue(isShared ? chunk.slice() : (chunk as Uint8Array<ArrayBuffer>));
+        controller.close();
+        controller.byobRequest?.respond(0);
+      },
+      cancel: () => {
+        this.close();
+        this.#abort.abort();
+        this.#rest?.cancel();
+      },
+    };
+    // A response's body is a byte stream, which not every browser can construct.
+    return (
+      attempt(() => new ReadableStream({ ...source, type: "bytes" })) ??
+      new ReadableStream(source as UnderlyingSource<Uint8Array>, { highWaterMark: 0 })
+    );
+  }
+
+  /** Gives a constructed response, and its clones, what only a fetched one has. */
+  #likeHead(response: Response): Response {
+    const { url, type, redirected, headers } = this.head;
+    const native = (name: string) => Reflect.get(Response.prototype, name).call(response);
+    // Browsers replace the error of a constructed body with a TypeError of their own.
+    const ownError = (error: unknown) => Promise.reject(this.#end?.error ?? error);
+    const members = {
+      ...{ url, type, redirected, headers },
+      ...Object.fromEntries(BODY_READERS.map((name) => [name, () => native(name).catch(ownError)])),
+      clone: () => this.#likeHead(native("clone")),
+    };
+    for (const [name, value] of Object.entries(members))
+      Object.defineProperty(response, name, {
+        value,
+        configurable: true,
+        writable: typeof value === "function",
+      });
+    return response;
+  }
+}

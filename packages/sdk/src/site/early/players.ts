@@ -1,0 +1,116 @@
+import { second } from "../../base/time.ts";
+import { hasRivuletName } from "../../page/service-worker-name.ts";
+import { within } from "../../platform/timers.ts";
+import { trustedUrl } from "../../platform/trusted-url.ts";
+import { pageUrl } from "../../platform/urls.ts";
+import type { ToPage, ToServiceWorker } from "../service-worker/messages.ts";
+import { startedMedia } from "../started-media.ts";
+import type { LargeFiles } from "./large-files.ts";
+
+/** The Service Worker takes a round trip and about 60 ms to install. A player waits no longer than this for it. */
+const MAX_WAIT_MS = second;
+/** Further from the origin, that would delay autoplay noticeably. */
+const MAX_ROUND_TRIP_MS = 100;
+
+export interface PlayerParts {
+  readonly files: LargeFiles;
+  /** The URL of `rivulet-sw.js`. */
+  readonly worker: string;
+  /** See `FetchParts`. */
+  readonly patience: Promise<void> | undefined;
+}
+
+/**
+ * A `<video>` or `<audio>` that has begun to load without the Service Worker stays with the origin to its end. So one with a
+ * large file loads nothing until the Service Worker controls the page, or for a short time. It keeps its source, and a call of
+ * `play` starts it at once.
+ */
+export function holdPlayers({ files, worker, patience }: PlayerParts): void {
+  const seen = new WeakSet<HTMLMediaElement>();
+  let controlled: Promise<void> | undefined;
+  const check = (player: HTMLMediaElement) => {
+    const parts = [player, ...player.querySelectorAll("source")];
+    const named = parts.filter((part) => files.has(sourceOf(part)));
+    // `data-rivulet` would wait for the engine, which takes several times as long.
+    for (const part of named) if (!part.hasAttribute("src")) setSource(part, player);
+    const urls = named.map((part) => new URL(sourceOf(part), pageUrl()).href);
+    if (urls.length === 0 || player.readyState > 0) return;
+    if (
+      player.autoplay &&
+      !patience &&
+      !navigator.serviceWorker.controller &&
+      roundTripMs() > MAX_ROUND_TRIP_MS
+    )
+      return;
+    controlled ??= startServiceWorker(new URL(worker, pageUrl()).href).catch(() => undefined);
+    const announced = controlled.then(() => Promise.all(urls.map((url) => files.announce(url, true))));
+    if (seen.has(player) || !player.paused) return;
+    seen.add(player);
+    void Promise.all([within(MAX_WAIT_MS, announced), patience]).then(hold(player));
+  };
+  const search = (node: Node) => {
+    if (!(node instanceof Element)) return;
+    const parent = node.closest<HTMLMediaElement>("video, audio");
+    (parent ? [parent] : [...node.querySelectorAll<HTMLMediaElement>("video, audio")]).forEach(check);
+  };
+  new MutationObserver((mutations) => {
+    for (const { addedNodes } of mutations) addedNodes.forEach(search);
+  }).observe(document, { childList: true, subtree: true });
+}
+
+/** The shortest TCP handshake or time to first byte of the page's own origin so far; 0 if all came from the cache. */
+function roundTripMs(): number {
+  const timings = performance.getEntries().filter(({ name }) => name.startsWith(`${location.origin}/`));
+  const samples = (timings as PerformanceResourceTiming[]).flatMap((timing) => [
+    (timing.secureConnectionStart || timing.connectEnd) - timing.connectStart,
+    timing.transferSize > 0 ? timing.responseStart - timing.requestStart : 0,
+  ]);
+  return samples.filter((ms) => ms > 0).sort((a, b) => a - b)[0] ?? 0;
+}
+
+function sourceOf(part: HTMLElement): string {
+  return part.dataset.rivulet || (part.getAttribute("src") ?? "");
+}
+
+function setSource(part: HTMLElement, player: HTMLMediaElement): void {
+  part.setAttribute("src", sourceOf(part));
+  // A player does not notice a `source` that changes.
+  if (part !== player && player.networkState !== player.NETWORK_LOADING && !player.currentSrc) player.load();
+}
+
+/** Keeps a player from loading. Returns how to end that. */
+function hold(player: HTMLMediaElement): () => void {
+  const preload = player.getAttribute("preload");
+  let { autoplay } = player;
+  player.autoplay = false;
+  player.preload = "none";
+  const set = (value: boolean) => {
+    autoplay = value;
+  };
+  Object.defineProperty(player, "autoplay", { get: () => autoplay, set, configurable: true });
+  return () => {
+    Reflect.deleteProperty(player, "autoplay");
+    if (autoplay) player.autoplay = true;
+    if (player.preload !== "none") return;
+    if (preload === null) player.removeAttribute("preload");
+    else player.setAttribute("preload", preload);
+  };
+}
+
+/** Settles when Rivulet's Service Worker controls the page, or will not. `rivulet.js` reports what goes wrong. */
+async function startServiceWorker(url: string): Promise<void> {
+  const container = navigator.serviceWorker;
+  const post = (worker: ServiceWorker | null, message: ToServiceWorker) => worker?.postMessage(message);
+  container.addEventListener("message", ({ data }: MessageEvent<ToPage | undefined>) => {
+    if (data?.rivulet === "wake") post(container.controller, { rivulet: "awake" });
+  });
+  if (container.controller || !location.href.startsWith(new URL(".", url).href)) return;
+  const found = await container.getRegistration();
+  // The site's own Service Worker stays.
+  if (found && !hasRivuletName(found.installing ?? found.waiting ?? found.active)) return;
+  if (!found) await container.register(trustedUrl(url, "rivulet-early"));
+  const { active } = await container.ready;
+  if (container.controller || !hasRivuletName(active)) return;
+  post(active, { rivulet: "claim", media: startedMedia(), keep: true });
+  await new Promise((resolve) => container.addEventListener("controllerchange", resolve, { once: true }));
+}

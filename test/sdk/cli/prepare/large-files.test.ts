@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { MIB } from "#sdk/base/bytes.ts";
+import { plant, runCli } from "#test/support/cli/run-cli.ts";
+
+const LARGE = Buffer.alloc(4 * MIB);
+const EARLY = /<script src="[^"]*rivulet-early\.js"[^>]*><\/script>/;
+const page = (head: string, body = "") =>
+  `<!doctype html><html><head><meta charset="utf-8">${head}</head><body>${body}</body>`;
+
+/** Also checks that a second run changes nothing, and that `--remove` restores each page. */
+async function prepared(t: TestContext, files: Record<string, string | Buffer>, ...flags: string[]) {
+  const folder = plant(t, files);
+  const prepare = () =>
+    runCli(["prepare", folder, "--signal", "wss://signal.example", "--base", "/", ...flags]);
+  const names = Object.keys(files).filter((name) => name.endsWith(".html"));
+  const read = () =>
+    Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), "utf8")]));
+  const { stdout } = await prepare();
+  const pages = read();
+  assert.match((await prepare()).stdout, /is up to date/);
+  await runCli(["prepare", folder, "--remove"]);
+  assert.deepEqual(read(), Object.fromEntries(names.map((name) => [name, files[name]])));
+  const tagOf = (name = "index.html") => EARLY.exec(pages[name] ?? "")?.[0];
+  const filesOf = (name?: string) => /data-files="([^"]*)"/.exec(tagOf(name) ?? "")?.[1];
+  return { stdout, pages, tagOf, filesOf };
+}
+
+test("a loader's files are found by their names, and the tag runs before that loader and no earlier", async (t) => {
+  const loader =
+    '<script>const build = "Build"; load(build + "/game.loader.js", build + "/game.data.br")</script>';
+  const { stdout, pages, tagOf, filesOf } = await prepared(t, {
+    "index.html": page(`<script>theme()</script>${loader}`),
+    "about.html": page(
+      "<script>theme()</script>",
+      '<a href="Build/game.data.br">Data</a><img src="photo.jpg">',
+    ),
+    "Build/game.loader.js": 'import("./framework.js")',
+    "Build/framework.js": 'fetch(folder + "game.wasm")',
+    "Build/game.data.br": LARGE,
+    "Build/game.wasm": Buffer.alloc(5 * MIB),
+    "Build/game.wasm.gz": LARGE,
+    "photo.jpg": LARGE,
+  });
+  assert.equal(filesOf(), "/Build/game.wasm /Build/game.data.br");
+  assert.ok(pages["index.html"]?.includes(`theme()</script>${tagOf()}${loader}`));
+  assert.doesNotMatch(tagOf() ?? "", /defer|async|data-worker/);
+  assert.equal(tagOf("about.html"), undefined);
+  assert.match(stdout, /Saves +on a first page, if a peer has loaded it: Build\/game\.wasm \(5/);
+});
+
+test("the tag is deferred if only modules load the file", async (t) => {
+  const module = '<script type="module" src="/app.js"></script>';
+  const files = {
+    "index.html": page(`<script>theme()</script>${module}`),
+    "app.js": 'load("/ship.glb")',
+    "ship.glb": LARGE,
+  };
+  const { pages, tagOf } = await prepared(t, files);
+  assert.match(tagOf() ?? "", / defer>/);
+  assert.ok(pages["index.html"]?.includes(`${tagOf()}${module}`));
+});
+
+test("data that nothing names belongs to the pages above it, and many files become their folder", async (t) => {
+  const models = Array.from({ length: 9 }, (_, at) => [`viewer/models/${at}.glb`, LARGE]);
+  const script = "<script>load(location.hash)</script>";
+  const { filesOf } = await prepared(t, {
+    ...Object.fromEntries(models),
+    "viewer/index.html": page(script),
+    "viewer/setup.zip": LARGE,
+    "viewer/text.html": page(""),
+    "blog/index.html": page(script),
+  });
+  assert.deepEqual(["viewer/index.html", "viewer/text.html", "blog/index.html"].map(filesOf), [
+    "/viewer/models/",
+    undefined,
+    undefined,
+  ]);
+});
+
+test("of files with one name, a page gets that in its own folder", async (t) => {
+  const game = page('<script>fetch("game.data")</script>');
+  const { filesOf } = await prepared(t, {
+    "a/index.html": game,
+    "a/game.data": LARGE,
+    "b/index.html": game,
+    "b/game.data": LARGE,
+  });
+  assert.deepEqual(["a/index.html", "b/index.html"].map(filesOf), ["/a/game.data", "/b/game.data"]);
+});
+
+const FILM = { "index.html": page("", '<video><source src="my film.mp4"></video>'), "my film.mp4": LARGE };
+
+test("a page with a large video may register the Service Worker early, and its element stays as it is", async (t) => {
+  const { pages, tagOf } = await prepared(t, FILM, "--set", "min-bytes-per-second=500000");
+  assert.match(
+    tagOf() ?? "",
+    /data-files="\/my%20film.mp4" data-worker="\/rivulet-sw.js" data-patience-ms="2500"/,
+  );
+  assert.ok(pages["index.html"]?.includes('<video><source src="my film.mp4"></video>'));
+});
+
+for (const setting of [
+  "consent=required",
+  "store=memory",
+  "worker=off",
+  "worker=/sw.js",
+  "auth-headers=authorization",
+])
+  test(`with ${setting}, nothing registers the Service Worker early`, async (t) => {
+    assert.equal((await prepared(t, FILM, "--set", setting, "--set", "token=t")).tagOf(), undefined);
+  });
