@@ -10,7 +10,7 @@ import { typeIn } from "./project.ts";
 import { startTestOrigin } from "./test-origin.ts";
 
 const [section = ""] =
-  /^## Quick start$.*?^## /ms.exec(readFileSync(join(root, "docs/site.md"), "utf8")) ?? [];
+  /^## Set up your site$.*?^## /ms.exec(readFileSync(join(root, "docs/site.md"), "utf8")) ?? [];
 const [prepare = "", server = ""] = Array.from(section.matchAll(/```\w+\n(.*?)```/gs), ([, text = ""]) =>
   text.trim(),
 );

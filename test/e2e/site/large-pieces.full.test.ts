@@ -1,22 +1,20 @@
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { KIB } from "#sdk/base/bytes.ts";
+import { MIB } from "#sdk/base/bytes.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { resourceOf } from "../../support/client/sample.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { mediaOf } from "./support/first-visit.ts";
 import { openNativeStage } from "./support/native-hls.ts";
 import { text } from "./support/worker-page.ts";
 
-const PIECE_BYTES = 256 * KIB;
+const PIECE_BYTES = 1 * MIB;
 
 test("a <video> gets the first of a file's large pieces from the origin, and plays on from a peer", async (t) => {
   const stage = await openNativeStage();
   t.after(() => stage.close());
   const { site } = stage;
-  const file = await readFile(new URL("../../support/media/video.mp4", import.meta.url));
-  // Without its last box, to which the player would seek first.
-  const bytes = new Uint8Array(file.subarray(0, file.lastIndexOf("mfra") - 4));
+  const bytes = new Uint8Array(mediaOf(t, "front.mp4"));
   const resources = [await resourceOf("video.mp4", bytes, "video/mp4", PIECE_BYTES)];
   site.files
     .set("/video.mp4", bytes)

@@ -1,27 +1,56 @@
 import assert from "node:assert/strict";
-import { mkdirSync, symlinkSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { startSignalingServer } from "#signaling/index.ts";
-import { visit } from "#test/install/support/running.ts";
+import { keepRunning, visit } from "#test/install/support/running.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";
+import { freePort } from "#test/support/free-port.ts";
 import { fullTest } from "#test/support/full.ts";
 import { waitForStats } from "#test/support/pages/visit.ts";
-import { projectWith } from "#test/support/project.ts";
+import { projectWith, typeIn } from "#test/support/project.ts";
 import { PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { root } from "../../../scripts/root.mjs";
 
-test("the site guide's quick start lets the visitors of a plain folder share an image", async (t) => {
-  const folder = await projectWith(t, [], {
-    "dist/index.html": '<!doctype html><title>Alps</title><img src="alps.jpg">',
-    "dist/alps.jpg": PHOTO,
-  });
-  // test/install types the installation too.
+/** test/install types the installation too. */
+async function installedProject(t: TestContext, files: Parameters<typeof projectWith>[2]): Promise<string> {
+  const folder = await projectWith(t, [], files);
   mkdirSync(join(folder, "node_modules/.bin"), { recursive: true });
   for (const [command, name] of Object.entries({ rivulet: "sdk", "rivulet-signal": "signaling" }))
     symlinkSync(join(root, "packages", name, "dist/cli.js"), join(folder, "node_modules/.bin", command));
-  await typeQuickStart(t, folder);
+  return folder;
+}
+
+test("the site guide's first steps give a second visitor the large file from the first", async (t) => {
+  const [section = ""] =
+    /^## Try it on your machine$.*?^## /ms.exec(readFileSync(join(root, "docs/site.md"), "utf8")) ?? [];
+  const blocks = section.replaceAll("8787", `${await freePort()}`).matchAll(/```\w+\n(.*?)```/gs);
+  const [makeSite = "", html = "", prepare = "", servers = ""] = Array.from(blocks, ([, text]) => text);
+  const folder = await installedProject(t, {});
+  await typeIn(folder, makeSite);
+  writeFileSync(join(folder, "site/index.html"), html);
+  assert.match(await typeIn(folder, prepare), /on a first page, if a peer has loaded it: game\.data/);
+  const site = await startTestOrigin({ root: join(folder, "site"), cacheControl: "max-age=3600" });
+  t.after(() => site.close());
+  await keepRunning(t, folder, servers.trim().split("\n")[1] ?? "", /ws:\/\//);
+  const load = async () => {
+    const visitor = await visit(t, `${site.url}/index.html`);
+    await visitor.page.waitForFunction('document.body.innerText.includes("Loaded 20000000 bytes")');
+    return visitor;
+  };
+  await load();
+  const second = await load();
+  await waitForStats(second, ({ peerBytes }) => peerBytes > 0);
+  assert.deepEqual(second.complaints(), []);
+});
+
+test("the site guide's set-up lets the visitors of a plain folder share an image", async (t) => {
+  const files = {
+    "dist/index.html": '<!doctype html><title>Alps</title><img src="alps.jpg">',
+    "dist/alps.jpg": PHOTO,
+  };
+  await typeQuickStart(t, await installedProject(t, files));
 });
 
 fullTest(

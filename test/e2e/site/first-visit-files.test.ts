@@ -1,0 +1,255 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { statSync, utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { brotliCompressSync, constants, gzipSync } from "node:zlib";
+import type { Page } from "puppeteer-core";
+import { MIB } from "#sdk/base/bytes.ts";
+import { bytesOf } from "#test/support/client/sample.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
+import { stats } from "#test/support/pages/visit.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { type BrowserName, HEAD, openPreparedSite, wasmOf } from "./support/first-visit.ts";
+import { LOADERS } from "./support/loaders.ts";
+
+const BROWSERS: readonly BrowserName[] = ["Chromium", "Firefox"];
+const DATA = bytesOf(5 * MIB);
+/** Text, which compresses to a little more than half. */
+const textOf = (seed: number) => Buffer.from(Buffer.from(bytesOf(4.5 * MIB, seed)).toString("hex"));
+
+/** A page that runs each loader as it opens. `window.seen` gets what they saw. */
+function pageOf(...calls: readonly string[]): string {
+  return `${HEAD}<script src="loaders.js"></script><script>Promise.all([${calls}]).then((all) => (window.seen = all))</script>`;
+}
+
+async function seenBy(visiting: Promise<Page> | Page): Promise<Record<string, unknown>[]> {
+  const page = await visiting;
+  return (await waitFor(() => page.evaluate("window.seen"), { seconds: 90 })) as Record<string, unknown>[];
+}
+
+function openSite(
+  t: TestContext,
+  browser: BrowserName,
+  files: Record<string, string | Uint8Array>,
+  options = {},
+) {
+  return openPreparedSite(
+    t,
+    { "loaders.js": LOADERS, "empty.html": HEAD, ...files },
+    { browser, ...options },
+  );
+}
+
+const sha256 = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest("hex");
+
+for (const browser of casesOf(BROWSERS))
+  test(`${browser}: what a page loads as it opens comes from a peer, unseen, and is not downloaded again`, async (t) => {
+    const calls = ['byFetch("a.data")', 'byXhr("b.data", "arraybuffer")', 'byWasm("c.wasm")'];
+    const files = { "a.data": DATA, "b.data": bytesOf(5 * MIB, 2), "c.wasm": wasmOf(5 * MIB) };
+    const paths = Object.keys(files).map((name) => `/${name}`);
+    const site = await openSite(t, browser, { ...files, "index.html": pageOf(...calls) });
+    site.slowDown(paths, 0.5);
+    const plain = await seenBy(site.visit("/index.plain.html"));
+    await site.holder(paths);
+    site.slowDown(paths, 90);
+    const page = await site.visit("/index.html");
+    assert.deepEqual(await seenBy(page), plain);
+    for (const path of paths)
+      assert.ok(site.origin.log.copies(path) < 0.5, `${path}: ${site.origin.log.copies(path)}`);
+    const { originBytes, peerBytes } = await stats({ page });
+    t.diagnostic(`${originBytes} bytes counted for the origin, and ${peerBytes} for peers`);
+    assert.ok(Math.abs(originBytes + peerBytes - 15 * MIB) < 2 * MIB);
+
+    await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
+    await page.goto("about:blank");
+    site.origin.log.reset();
+    const again = await seenBy(site.visit("/index.html", page.browserContext()));
+    assert.deepEqual(
+      again.map(({ sha256 }) => sha256),
+      plain.map(({ sha256 }) => sha256),
+    );
+    // The origin confirms each file with one byte.
+    for (const path of paths) assert.ok(site.origin.log.bytes(path) <= 1, path);
+    assert.deepEqual(site.complaints(), []);
+  });
+
+for (const browser of casesOf(BROWSERS))
+  test(`${browser}: a lone visitor's page sees its requests end as without Rivulet, and sends the same ones`, async (t) => {
+    const calls = ["data", "cut", "missing", "down"].flatMap((name) => [
+      `byFetch("${name}.data")`,
+      `byXhr("${name}.data?xhr", "${name === "data" ? "blob" : "arraybuffer"}")`,
+    ]);
+    const ended = ["abort", "reopen", "timeout"].map(
+      (end) => `byXhr("stalled.data?${end}", "arraybuffer", "${end}")`,
+    );
+    const others = [
+      'byFetch("stalled.data", "abort")',
+      'byFetch("data.data?byob", "byob")',
+      'byWasm("c.wasm", "stack")',
+    ];
+    const files = Object.fromEntries(
+      ["data", "cut", "missing", "down", "stalled"].map((name) => [`${name}.data`, DATA]),
+    );
+    const site = await openSite(t, browser, {
+      ...files,
+      "c.wasm": wasmOf(5 * MIB),
+      "index.html": pageOf(...calls, ...ended, ...others),
+    });
+    site.origin.faults
+      .set("/cut.data", { cutAfterBytes: 2 * MIB })
+      .set("/missing.data", { status: 404 })
+      .set("/down.data", { down: true })
+      .set("/stalled.data", { stallAfterBytes: 2 * MIB });
+    const visit = async (path: string) => {
+      site.origin.log.reset();
+      const seen = await seenBy(site.visit(path));
+      // Browsers repeat a request whose connection was dropped, as often as they have connections.
+      const requests = site.origin.log.requests().filter((one) => /(?<!down)\.(data|wasm)$/.test(one.path));
+      // Firefox sends its own Priority header with `fetch`, and none with an XMLHttpRequest.
+      const sent = requests.map(({ path, headers }) =>
+        JSON.stringify([path, { ...headers, referer: Boolean(headers.referer), priority: undefined }]),
+      );
+      return { seen, sent: sent.map((text) => JSON.stringify(JSON.parse(text), sortedKeys)).sort() };
+    };
+    assert.deepEqual(await visit("/index.html"), await visit("/index.plain.html"));
+  });
+
+function sortedKeys(_: string, value: unknown): unknown {
+  return value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort()) : value;
+}
+
+const STORED = {
+  "game.data.br": (bytes: Buffer) =>
+    brotliCompressSync(bytes, { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }),
+  "game.data.gz": (bytes: Buffer) => gzipSync(bytes, { level: 1 }),
+};
+
+for (const browser of casesOf(BROWSERS))
+  for (const [name, compress] of casesOf(Object.entries(STORED)))
+    test(`${browser}: ${name} with a Content-Encoding comes from a peer, and is not downloaded again`, async (t) => {
+      const path = `/${name}`;
+      const site = await openSite(t, browser, {
+        [name]: compress(textOf(1)),
+        "index.html": pageOf(`byFetch("${name}")`),
+      });
+      site.origin.faults.set(path, { headers: { "Content-Encoding": name.endsWith("br") ? "br" : "gzip" } });
+      const plain = await seenBy(site.visit("/index.plain.html"));
+      await site.holder([`${path}/.decoded`]);
+      site.slowDown([path], 90);
+      const page = await site.visit("/index.html");
+      assert.deepEqual(await seenBy(page), plain);
+      assert.ok(site.origin.log.copies(path) < 0.5, `${site.origin.log.copies(path)} copies`);
+      await page.goto("about:blank");
+      site.origin.log.reset();
+      assert.deepEqual(await seenBy(site.visit("/index.html", page.browserContext())), plain);
+      assert.equal(site.origin.log.bytes(path), 0);
+      assert.deepEqual(site.complaints(), []);
+    });
+
+fullTest("a .gz that the origin sends as it is comes from a peer too, at the start and later", async (t) => {
+  const site = await openSite(t, "Chromium", {
+    "a.gz": STORED["game.data.gz"](textOf(1)),
+    "index.html": pageOf('byFetch("a.gz")'),
+  });
+  const plain = await seenBy(site.visit("/index.plain.html"));
+  await site.holder(["/a.gz"]);
+  site.slowDown(["/a.gz"], 90);
+  assert.deepEqual(await seenBy(site.visit("/index.html")), plain);
+  const late = await site.visit("/empty.html");
+  await waitFor(() => late.evaluate("window.Rivulet?.current?.stats.peers.length > 0 && Rivulet.controlled"));
+  await late.evaluate(LOADERS);
+  assert.deepEqual([await late.evaluate('byFetch("a.gz")')], plain);
+  assert.ok(site.origin.log.copies("/a.gz") < 0.5);
+});
+
+for (const [kind, options] of Object.entries({
+  "compresses it": { compress: true },
+  "has no ranges": { ranges: false },
+}))
+  fullTest(`a file comes from a peer, by one request, if the origin ${kind}`, async (t) => {
+    const site = await openSite(
+      t,
+      "Chromium",
+      { "a.txt": textOf(1), "index.html": pageOf('byFetch("a.txt")') },
+      options,
+    );
+    const plain = await seenBy(site.visit("/index.plain.html"));
+    await site.holder(["/a.txt"]);
+    site.slowDown(["/a.txt"], 180);
+    assert.deepEqual(await seenBy(site.visit("/index.html")), plain);
+    assert.equal(site.origin.log.requests("/a.txt").length, 1);
+    assert.ok(site.origin.log.copies("/a.txt") < 0.5);
+  });
+
+for (const [where, at, isDated] of [
+  ["start", 1000, false],
+  ["end", 5 * MIB - 1000, true],
+] as const)
+  fullTest(
+    `a file that was edited at its ${where} since the manifest comes from the origin alone`,
+    async (t) => {
+      const site = await openSite(t, "Chromium", {
+        "a.data": DATA,
+        "index.html": pageOf('byFetch("a.data")'),
+      });
+      await site.holder(["/a.data"]);
+      const [file, edited] = [
+        join(site.folder, "a.data"),
+        DATA.map((byte, index) => (index === at ? byte ^ 1 : byte)),
+      ];
+      const { mtime } = statSync(file);
+      writeFileSync(file, edited);
+      const modified = isDated ? new Date(Date.now() + 5000) : mtime;
+      utimesSync(file, modified, modified);
+      site.slowDown(["/a.data"], 8);
+      assert.equal((await seenBy(site.visit("/index.html")))[0]?.sha256, sha256(edited));
+      assert.equal(site.origin.log.requests("/a.data").length, 1);
+    },
+  );
+
+for (const isReplaced of [false, true])
+  fullTest(
+    `if the engine ends after a takeover, the origin continues ${isReplaced ? "no other version" : "the file"}`,
+    async (t) => {
+      const flags = ["--set", "upload-bytes-per-second=100000"];
+      const site = await openSite(
+        t,
+        "Chromium",
+        { "a.data": DATA, "index.html": pageOf('byFetch("a.data")') },
+        { flags },
+      );
+      await site.holder(["/a.data"]);
+      site.slowDown(["/a.data"], 90);
+      const page = await site.visit("/index.html");
+      await waitFor(
+        async () => (await page.evaluate("window.Rivulet?.current?.stats.peerBytes ?? 0")) !== 0,
+        { seconds: 60 },
+      );
+      if (isReplaced) writeFileSync(join(site.folder, "a.data"), bytesOf(5 * MIB, 9));
+      site.slowDown(["/a.data"], 0.5);
+      await page.evaluate("Rivulet.current.destroy()");
+      const [seen] = await seenBy(page);
+      assert.deepEqual(
+        [seen?.sha256, seen?.error],
+        isReplaced ? [undefined, "TypeError"] : [sha256(DATA), undefined],
+      );
+    },
+  );
+
+fullTest(
+  "with patience-ms, a page's first request waits for a peer although the origin is fast",
+  async (t) => {
+    const flags = ["--set", "patience-ms=30000"];
+    const site = await openSite(
+      t,
+      "Chromium",
+      { "a.data": DATA, "index.html": pageOf('byXhr("a.data", "blob")') },
+      { flags },
+    );
+    await site.holder(["/a.data"]);
+    site.origin.log.reset();
+    assert.equal((await seenBy(site.visit("/index.html")))[0]?.sha256, sha256(DATA));
+    assert.ok(site.origin.log.copies("/a.data") < 0.15);
+  },
+);

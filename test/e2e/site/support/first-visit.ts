@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import type { BrowserContext, Page } from "puppeteer-core";
+import { startSignalingServer } from "#signaling/index.ts";
+import { shareChromium } from "#test/support/chromium.ts";
+import { plant, runCli } from "#test/support/cli/run-cli.ts";
+import { bytesOf } from "#test/support/client/sample.ts";
+import { FAKE_DEVICE_PREFERENCES, launchFirefox } from "#test/support/firefox.ts";
+import { watchedPage } from "#test/support/pages/watched-page.ts";
+import { startTestOrigin, type TestOriginOptions } from "#test/support/test-origin.ts";
+import { Pace } from "#test/support/test-origin-pace.ts";
+import { program } from "../../../../scripts/setup/programs.mjs";
+
+export const HEAD = '<!doctype html><meta charset="utf-8"><title>site</title><link rel="icon" href="data:,">';
+
+export type BrowserName = "Chromium" | "Firefox";
+
+interface SiteOptions extends TestOriginOptions {
+  readonly browser?: BrowserName;
+  /** Of `rivulet prepare`. */
+  readonly flags?: readonly string[];
+}
+
+/** A player's limit on waiting for the Service Worker must not decide a test on a busy machine. */
+const WITHOUT_TIME_LIMIT = `{
+  const native = setTimeout;
+  const isLimit = (ms) => ms === 1000 && new Error().stack.includes("rivulet-early");
+  globalThis.setTimeout = (run, ms, ...rest) => native(run, isLimit(ms) ? 60000 : ms, ...rest);
+}`;
+
+/** Firefox logs this whenever a player cancels a Service Worker's response. */
+const CANCELLED = /^Error: Failed to load ‘’. A ServiceWorker intercepted/;
+
+/** A build after `rivulet prepare`. Each `NAME.html` is also served as it was built, as `NAME.plain.html`. */
+export async function openPreparedSite(
+  t: TestContext,
+  files: Readonly<Record<string, string | Uint8Array>>,
+  { browser: name = "Chromium", flags = [], ...options }: SiteOptions = {},
+) {
+  const folder = plant(t, files);
+  const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
+  const prepared = await runCli(["prepare", folder, "--signal", signaling.url, "--no-cache", ...flags]);
+  assert.equal(prepared.status, 0, prepared.stderr);
+  for (const [path, html] of Object.entries(files))
+    if (path.endsWith(".html")) writeFileSync(join(folder, path.replace(/html$/, "plain.html")), html);
+  /** The pace of each large file; all others are fast. */
+  const paces = new Map<string, Pace>();
+  const origin = await startTestOrigin({
+    ...{ root: folder, cacheControl: "max-age=600", paceOf: ({ url = "" }) => paces.get(url) },
+    ...options,
+  });
+  const contexts = new Set<BrowserContext>();
+  const launched = await (name === "Firefox"
+    ? launchFirefox(FAKE_DEVICE_PREFERENCES)
+    : shareChromium(contexts));
+  t.after(async () => {
+    await launched.close();
+    await Promise.all([origin.close(), signaling.close()]);
+  });
+  const consoles: (readonly string[])[] = [];
+
+  /** A first visit, unless `context` is that of an earlier one. */
+  const visit = async (path: string, context?: BrowserContext): Promise<Page> => {
+    const own = context ?? (await launched.browser.createBrowserContext());
+    if (!context) contexts.add(own);
+    const { page, consoleLines } = await watchedPage(own, (one) =>
+      one.evaluateOnNewDocument(WITHOUT_TIME_LIMIT),
+    );
+    consoles.push(consoleLines);
+    await page.goto(origin.url + path, { waitUntil: "domcontentloaded" });
+    return page;
+  };
+  return {
+    ...{ folder, origin, visit },
+    /** Its HTTP cache is on disk. That of the other contexts refuses large files. */
+    profile: launched.browser.defaultBrowserContext(),
+    /** Rivulet's lines on all consoles, and uncaught errors. */
+    complaints: () =>
+      consoles.flat().filter((line) => /^(\[rivulet\]|\w*Error)/.test(line) && !CANCELLED.test(line)),
+    /** A visitor whose engine has these listed URLs, on `empty.html`. */
+    async holder(urls: readonly string[]): Promise<Page> {
+      const page = await visit("/empty.html");
+      await page.waitForFunction("window.Rivulet?.current");
+      await page.evaluate("Rivulet.current.ready");
+      for (const url of urls)
+        await page.evaluate(
+          `Rivulet.current.fetch("${url}").then((response) => response.blob()).then(() => {})`,
+        );
+      return page;
+    },
+    /** From now on the origin takes this long for each of these files. Also clears its log. */
+    slowDown(paths: readonly string[], seconds: number): void {
+      for (const path of paths)
+        paces.set(path, new Pace(0, readFileSync(join(folder, path)).length / seconds));
+      origin.log.reset();
+    },
+  };
+}
+
+/** A valid module with a custom section of this length. */
+export function wasmOf(length: number): Uint8Array {
+  const size: number[] = [];
+  for (let rest = length + 2; rest > 0; rest >>>= 7) size.push((rest & 127) | (rest > 127 ? 128 : 0));
+  // One exported function, `trap`, which is `unreachable`.
+  const start = Buffer.from("0061736d0100000001040160000003020100070801047472617000000a05010300000b", "hex");
+  return Buffer.concat([start, Buffer.from([0, ...size, 1, 120]), bytesOf(length, 3)]);
+}
+
+const NOISE = ["-f", "lavfi", "-i", "color=gray:s=320x180:r=10:d=40,noise=alls=60:allf=t", "-g", "10"];
+const RATE = ["-b:v", "2400k", "-maxrate", "2400k", "-bufsize", "2400k", "-pix_fmt", "yuv420p"];
+const H264 = [...NOISE, "-c:v", "libx264", "-preset", "ultrafast", ...RATE];
+const RECIPES = {
+  "front.mp4": [...H264, "-movflags", "+faststart"],
+  "back.mp4": H264,
+  "film.webm": [...NOISE, "-c:v", "libvpx", "-deadline", "realtime", "-cpu-used", "16", ...RATE],
+  "sound.wav": ["-f", "lavfi", "-i", "anoisesrc=d=40:r=48000", "-ac", "2", "-c:a", "pcm_s24le"],
+};
+
+/** About 12 MB for 40 s. `front.mp4` has its index at the start, and `back.mp4` at the end. */
+export function mediaOf(t: TestContext, name: keyof typeof RECIPES): Uint8Array {
+  const file = join(plant(t), name);
+  execFileSync(program("ffmpeg"), ["-v", "error", ...RECIPES[name], file]);
+  return readFileSync(file);
+}
