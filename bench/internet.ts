@@ -2,6 +2,7 @@
 import { loadavg } from "node:os";
 import { readArguments, someOf } from "./support/arguments.ts";
 import { channelRound } from "./support/internet/channel-round.ts";
+import { bundleRound, filmRound, filmStartRound } from "./support/internet/first-visit-rounds.ts";
 import { lowLatencyRound } from "./support/internet/low-latency-round.ts";
 import { PRIVATE_FILES } from "./support/internet/network.ts";
 import { officeRound } from "./support/internet/office-round.ts";
@@ -23,6 +24,14 @@ const { scenarios, profileName, world, cdn, runs, only, withPlain, withService }
 /** What a scenario runs, by its name in the results. */
 const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
   page: { page: pageRound },
+  "first-visit": {
+    bundle: (stage) => bundleRound(stage),
+    patientBundle: (stage) => bundleRound(stage, { settings: ["patience-ms=20000"] }),
+    slowBundle: (stage) => bundleRound(stage, { settings: ["min-bytes-per-second=2000000"] }),
+    brotliBundle: (stage) => bundleRound(stage, { isCompressed: true }),
+    filmStart: filmStartRound,
+    film: filmRound,
+  },
   vod: {
     vod: (stage) => vodRound(stage, "rivulet"),
     ...(withService && {

@@ -40,7 +40,7 @@ test("savings are what the players loaded, less what the origin sent", () => {
 test("unknown scenarios and profiles, and impossible links, are refused", () => {
   assert.throws(
     () => internetOptions(["video"]),
-    /"video" is not one of page, vod, live, low-latency, office, channel/,
+    /"video" is not one of page, first-visit, vod, live, low-latency, office, channel/,
   );
   assert.throws(() => internetOptions(["--world", "moon"]), /not one of city, continent, far/);
   assert.throws(() => internetOptions(["--loss", "100"]), /no percentage below 100/);

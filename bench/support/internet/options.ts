@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import { oneOf, positiveInteger, someOf } from "../arguments.ts";
 import { type NetworkProfile, PROFILE_NAMES, PROFILES, type ProfileName } from "./profiles.ts";
 
-const SCENARIOS = ["page", "vod", "live", "low-latency", "office", "channel"] as const;
+const SCENARIOS = ["page", "first-visit", "vod", "live", "low-latency", "office", "channel"] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 const CDNS = ["other", "same"] as const;
 /** Whether video is on another host than the page. */

@@ -135,6 +135,9 @@ http {
     location ~ \\.m3u8$ {
       if ($arg__HLS_msn != "") { proxy_pass http://127.0.0.1:${PACKAGER_PORT}; }
     }
+    location ~ \\.br$ {
+      add_header Content-Encoding br;
+    }
     default_type application/octet-stream;
     types {
       application/json json;
@@ -147,6 +150,7 @@ http {
       text/css css;
       text/html html;
       text/javascript js mjs;
+      video/mp4 mp4;
     }
     gzip on;
     gzip_comp_level 5;
