@@ -22,7 +22,6 @@ const PLAYERS = [
   ["back.mp4", '<video src="/back.mp4" controls muted></video>'],
   ["sound.wav", '<audio src="/sound.wav" controls muted></audio>'],
   ["front.mp4", '<video data-rivulet="/front.mp4" autoplay muted></video>'],
-  ["front.mp4", '<video autoplay muted><source data-rivulet="/front.mp4"></video>'],
 ] as const;
 
 const PLAYER = 'document.querySelector("video, audio")';

@@ -29,10 +29,10 @@ export function holdPlayers({ files, worker, patience }: PlayerParts): void {
   const seen = new WeakSet<HTMLMediaElement>();
   let controlled: Promise<void> | undefined;
   const check = (player: HTMLMediaElement) => {
-    const parts = [player, ...player.querySelectorAll("source")];
+    const parts = [player, ...player.querySelectorAll<HTMLElement>("source[src]")];
     const named = parts.filter((part) => files.has(sourceOf(part)));
     // `data-rivulet` would wait for the engine, which takes several times as long.
-    for (const part of named) if (!part.hasAttribute("src")) setSource(part, player);
+    if (named.includes(player) && !player.hasAttribute("src")) player.src = sourceOf(player);
     const urls = named.map((part) => new URL(sourceOf(part), pageUrl()).href);
     if (urls.length === 0 || player.readyState > 0) return;
     if (
@@ -70,12 +70,6 @@ function roundTripMs(): number {
 
 function sourceOf(part: HTMLElement): string {
   return part.dataset.rivulet || (part.getAttribute("src") ?? "");
-}
-
-function setSource(part: HTMLElement, player: HTMLMediaElement): void {
-  part.setAttribute("src", sourceOf(part));
-  // A player does not notice a `source` that changes.
-  if (part !== player && player.networkState !== player.NETWORK_LOADING && !player.currentSrc) player.load();
 }
 
 /** Keeps a player from loading. Returns how to end that. */
