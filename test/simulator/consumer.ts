@@ -1,11 +1,11 @@
 import { second } from "#sdk/base/time.ts";
-import type { Effect, Want } from "#sdk/engine/io.ts";
+import type { Effect, PageWant } from "#sdk/engine/io.ts";
 
 type Deliver = Extract<Effect, { type: "deliver" }>;
 
 /** The page's side of one want: receives bytes in order, and records how late they are. */
 export class Consumer {
-  readonly want: Want;
+  readonly want: PageWant;
   readonly startedAt: number;
   received: number;
   consumed: number;
@@ -22,7 +22,7 @@ export class Consumer {
   readonly #onDone: ((tookMs: number) => void) | undefined;
 
   constructor(
-    want: Want,
+    want: PageWant,
     options: {
       readonly now: number;
       readonly readsUpTo?: number;
@@ -54,9 +54,11 @@ export class Consumer {
         `Want ${want.want} was given ${delivery.start}–${delivery.end}, not what follows ${this.received}.`,
       );
     }
-    const { firstByteMs, minBytesPerSecond } = want.deadline;
-    const dueAt = this.startedAt + firstByteMs + ((delivery.start - want.start) * second) / minBytesPerSecond;
-    this.worstLateMs = Math.max(this.worstLateMs, now - dueAt);
+    if ("firstByteMs" in want.deadline) {
+      const { firstByteMs, minBytesPerSecond } = want.deadline;
+      const dueInMs = firstByteMs + ((delivery.start - want.start) * second) / minBytesPerSecond;
+      this.worstLateMs = Math.max(this.worstLateMs, now - (this.startedAt + dueInMs));
+    }
     this.firstByteAt ??= now;
     this.received = delivery.end;
     if (delivery.source.from === "peer") this.bytesFromPeers += delivery.end - delivery.start;

@@ -29,8 +29,10 @@ fullTest(
     assert.ok(measured.copies < VISITORS / 10, summary(measured));
     assert.ok(measured.peerWaste < 0.12 && measured.originWaste * measured.copies < 0.6, summary(measured));
     // First bytes may wait for peers, but not much past their deadline.
-    for (const { firstByteAt, startedAt, want } of world.consumers)
+    for (const { firstByteAt, startedAt, want } of world.consumers) {
+      assert.ok("firstByteMs" in want.deadline);
       assert.ok((firstByteAt ?? 0) - startedAt < want.deadline.firstByteMs + 1 * second);
+    }
   },
 );
 

@@ -4,7 +4,7 @@ import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts
 import { OriginCapacity } from "#sdk/client/bandwidth/origin-capacity.ts";
 import { type Bitfield, emptyBitfield } from "#sdk/content/bitfield.ts";
 import { Engine } from "#sdk/engine/engine.ts";
-import type { Deadline, Effect, EngineEvent, Input } from "#sdk/engine/io.ts";
+import type { Effect, EngineEvent, Input, PageWant } from "#sdk/engine/io.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
 import { syncSha256 } from "#sdk/platform/sync-sha256.ts";
 import { Alarm } from "./alarm.ts";
@@ -124,7 +124,7 @@ export class SimHost extends HostMetrics {
       resource?: number;
       start?: number;
       end?: number;
-      deadline: Deadline;
+      deadline: PageWant["deadline"];
       readsUpTo?: number;
       playing?: boolean;
       onDone?: (tookMs: number) => void;

@@ -33,7 +33,12 @@ function viewer({
   const play = (pieces = PIECES, onTick = (_ms: number): unknown => undefined) => {
     const resource = stage.publish(live, pieces);
     let seen = stage.effects.length;
-    const deadline = { firstByteMs: FALLBACK_MS, minBytesPerSecond: 1e9, reorderMs: 10 * second };
+    const deadline = {
+      firstByteMs: FALLBACK_MS,
+      minBytesPerSecond: 1e9,
+      reorderMs: 10 * second,
+      turnsMs: second,
+    };
     stage.want({ content, resource, end: pieces * CHUNK, playing: true }, deadline);
     for (let atMs = 0; atMs <= FALLBACK_MS; atMs += 10) {
       for (; seen < stage.effects.length; seen++)

@@ -5,6 +5,7 @@ import { second } from "#sdk/base/time.ts";
 import type { Candidate, Effect } from "#sdk/engine/io.ts";
 import { CAN_EXPECT } from "#sdk/protocol/capabilities.ts";
 import { liveContent, simContent } from "#test/simulator/sim-content.ts";
+import { segmentFacts } from "#test/support/engine/segment-facts.ts";
 import { CHUNK, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
 
 const PIECES = 4;
@@ -241,20 +242,30 @@ test("an overdue segment spares a full origin while a peer sends, but not for a 
   );
 });
 
-test("a joining viewer's segment waits for connections only in a large live audience", () => {
+test("a joining viewer's segment waits until the size of the audience is known", () => {
   const fallsBackAfterMs = (members: number | undefined) => {
     const live = liveContent(1);
     const stage = new Stage();
     stage.input({ type: "tracker", tracker: { state: "up" } });
     stage.add(live);
     const since = stage.now;
-    const want = { content, resource: stage.publish(live, 1), end: CHUNK, playing: true };
-    stage.want(want, { firstByteMs: 0, crowdMs: 600 });
+    const want = { want: 1, content, resource: stage.publish(live, 1), start: 0, end: CHUNK, playing: true };
+    const origin = { bytesPerSecond: CHUNK / 2, firstByteMs: 0 };
+    const deadline = segmentFacts({
+      dueInMs: 4000,
+      lengthBytes: CHUNK,
+      live: true,
+      origin,
+      isSharing: true,
+      peersMs: 1000,
+      durationMs: 1000,
+    });
+    stage.input({ type: "wanted", want: { ...want, deadline } });
     stage.wait(100);
     const candidates = [{ peer: A, complete: false }];
     stage.input({ type: "candidates", content, candidates, members, intervalMs: 120 * second });
     for (let turn = 0; turn < 20 && of(stage.effects, "fetch-origin").length === 0; turn++) stage.wait(100);
     return stage.now - since;
   };
-  assert.deepEqual([undefined, 12, 13].map(fallsBackAfterMs), [100, 100, 600]);
+  assert.deepEqual([undefined, 12, 13].map(fallsBackAfterMs), [100, 100, 2000]);
 });

@@ -15,7 +15,7 @@ export interface Rule {
 
 type Row = readonly [file: string, code: string, without: string, ...trials: TrialName[]];
 
-const SEGMENT_DEADLINES = "../client/segments/segment-deadlines.ts";
+const SEGMENT_DEADLINE = "transfer/segment-deadline.ts";
 const SWARM_BANDWIDTH = "../client/bandwidth/swarm-bandwidth.ts";
 
 const STRATEGIES: Record<string, Record<string, Row>> = {
@@ -215,31 +215,25 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "hd-ten",
       "hd-crowd",
     ],
-    "relays-first": ["handlers/segments.ts", "1 + «copies» / 2", "0", "low-latency"],
+    "relays-first": [SEGMENT_DEADLINE, "1 + «copies» / 2", "0", "low-latency"],
     "turns-by-uplink": ["handlers/segments.ts", "number) + «uploadMs»", "0", "evening", "hd-mixed"],
     "collision-backoff": ["handlers/segments.ts", "next() * «MAX_BACKOFF_MS»", "0", "evening"],
-    "full-live-buffer": ["../client/deadlines.ts", "&& «!isAtTarget»", "true", "short-evening"],
-    "finish-before-abandon": [
-      "../client/deadlines.ts",
-      "Math.min(«MAX_OVERRUN_MS»",
-      "0",
-      "evening",
-      "hd-crowd",
-    ],
-    "suspect-own-link": [SEGMENT_DEADLINES, "«originMs > peersMs»", "true", "hd-mixed"],
-    "join-with-buffer": [SEGMENT_DEADLINES, "«dueInMs > MIN_JOINING_BUFFER_MS»", "true", "short-evening"],
-    "spare-full-origin": [SEGMENT_DEADLINES, "if («isOriginSlow && !keepsUp(aloneMs)»)", "false", "event"],
+    "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
+    "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "evening", "hd-crowd"],
+    "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > peersMs»", "true", "hd-mixed"],
+    "join-with-buffer": [SEGMENT_DEADLINE, "«dueInMs > MIN_JOINING_BUFFER_MS»", "true", "short-evening"],
+    "spare-full-origin": [SEGMENT_DEADLINE, "if («isOriginBehind»)", "false", "event"],
     "peers-before-full-origin": [
       "transfer/peer-plan.ts",
-      "if («peersFirstMsOf(window, context.isCrowd)»)",
+      "if («window.peersFirstMs»)",
       "undefined",
       "event",
       "rush",
     ],
-    "connect-first": [SEGMENT_DEADLINES, "«this.#count++ < JOINING_SEGMENTS»", "false", "rush"],
-    "crowd-waits": ["handlers/planning.ts", "«mayBeLiveCrowd(state, open)»", "false", "rush"],
-    "no-floor-in-rush": ["handlers/segments.ts", "«state.now < firstSegmentAt + RUSH_MS»", "false", "rush"],
-    "await-word": ["handlers/segments.ts", "Math.min(«MAX_WORD_WAIT_MS»", "0", "rush"],
+    "connect-first": [SEGMENT_DEADLINE, "«segment.count < JOINING_SEGMENTS»", "false", "rush"],
+    "large-audience-waits": [SEGMENT_DEADLINE, '«audience.size === "small"»', "true", "rush"],
+    "no-floor-in-rush": [SEGMENT_DEADLINE, "«watchedMs < RUSH_MS»", "false", "rush"],
+    "await-expecting": [SEGMENT_DEADLINE, "Math.min(«MAX_TURNS_MS»", "0", "rush"],
     "buffer-before-engine": ["../client/deadlines.ts", "(«ENGINE_MARGIN» *", "0", "event"],
   },
   BandwidthEstimate: {
@@ -393,7 +387,12 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "vod-audience",
       "live-audience",
     ],
-    "leave-slots-free": ["handlers/signaling.ts", "«open && isLiveCrowd(state, open)»", "false", "hd-crowd"],
+    "leave-slots-free": [
+      "handlers/signaling.ts",
+      '«open && liveAudienceSize(state, open) === "large"»',
+      "false",
+      "hd-crowd",
+    ],
     "own-track-first": ["handlers/signaling.ts", "if («skipsTitle»)", "false", "hd-mixed"],
     "evict-spare-sources": [
       "handlers/signaling.ts",
@@ -432,7 +431,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "first-segment-first": [
       "handlers/segments.ts",
-      "maxConnections && «hasLateSegment(open, now)»",
+      "open) && «hasLateSegment(open, now)»",
       "false",
       "slow-viewers",
       "vod-audience",

@@ -1,9 +1,10 @@
 import { second } from "#sdk/base/time.ts";
-import { engineBufferMs, LAZY_START_MS, later, segmentLateMs } from "#sdk/client/deadlines.ts";
+import { engineBufferMs, LAZY_START_MS, later } from "#sdk/client/deadlines.ts";
 import { PlayedTrack } from "#sdk/client/segments/playing.ts";
-import { SegmentDeadlines } from "#sdk/client/segments/segment-deadlines.ts";
+import { SegmentHistory } from "#sdk/client/segments/segment-history.ts";
 import { type Predictor, SegmentPredictor } from "#sdk/client/segments/segment-predictor.ts";
 import { setupWaitMs } from "#sdk/client/setup-wait.ts";
+import { segmentLateMs } from "#sdk/engine/transfer/segment-deadline.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { SimHost } from "../sim-host.ts";
 import { type Playlist, type SegmentName, segmentBytes } from "./playlist.ts";
@@ -64,7 +65,7 @@ export class SimPlayer {
   readonly #queue: EventQueue;
   readonly #playlist: Playlist;
   readonly #options: PlayerOptions;
-  readonly #deadlines: SegmentDeadlines;
+  readonly #history: SegmentHistory;
   readonly #predictor: Predictor;
   readonly #track: PlayedTrack;
   readonly #totals: PlayerTotals = {
@@ -94,7 +95,7 @@ export class SimPlayer {
     this.#options = { ...DEFAULTS, ...options };
     this.#predictor = playlist.predictor ?? new SegmentPredictor(playlist.content.geometry);
     this.#track = new PlayedTrack(playlist.content.geometry);
-    this.#deadlines = new SegmentDeadlines({}, host.bandwidth);
+    this.#history = new SegmentHistory({}, host.bandwidth);
     this.#joinedAt = options.joinedAt ?? queue.now;
     this.next = playlist.first;
     if (options.loadEngine === undefined) this.#startEngine();
@@ -210,7 +211,7 @@ export class SimPlayer {
     const lengthBytes = content.geometry.resource(resource).sizeBytes;
     const { segmentMs } = this.#playlist.ladder;
     const partMs = segmentMs < second ? segmentMs : undefined;
-    const { deadline, took } = this.#deadlines.next(
+    const { facts, took } = this.#history.next(
       host.bandwidth.origin,
       { dueInMs, lengthBytes, live: content.geometry.isBroadcast, partMs, durationMs: segmentMs, targetMs },
       host.now,
@@ -219,7 +220,7 @@ export class SimPlayer {
       took(ms);
       this.#append(lengthBytes);
     };
-    const consumer = host.want(content, { resource, deadline, playing: true, onDone });
+    const consumer = host.want(content, { resource, deadline: facts, playing: true, onDone });
     this.#abandonIfLate(segmentLateMs({ dueInMs }), {
       loadedBytes: () => consumer.received,
       abort: () => {

@@ -2,11 +2,12 @@ import { MIB } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
 import type { Deadline } from "../engine/io.ts";
 import type { RivuletOptions } from "./options.ts";
-import type { Line, Playback } from "./segments/playback.ts";
+import type { Playback } from "./segments/playback.ts";
 
 /*
  * How long a request may wait for peers, whoever makes it: a script tag, a module or a player. First it may wait for
  * Rivulet to start, then its bytes get a deadline. The engine falls back to the origin in time to meet it.
+ * A segment's deadline also depends on the audience, so the engine sets it: see engine/transfer/segment-deadline.ts.
  */
 
 export type WaitOptions = Pick<RivuletOptions, "patienceMs" | "minBytesPerSecond">;
@@ -102,65 +103,6 @@ function playedFileDeadline(bytesPerSecond: number): Deadline {
 }
 
 // Segments
-
-/** A segment must arrive while a third of the player's buffer is left: half of a short buffer, and at least this much. */
-const MIN_RESERVE_MS = second / 2;
-const SHORT_RESERVE_MS = 2.5 * second;
-/** Players time out a request after 20 s (dash.js), or after 5 s without progress (Shaka). */
-export const MAX_WAIT_MS = 10 * second;
-const STALL_MS = 4 * second;
-/** The origin may be slower than it was measured. A short buffer, as at startup or after a seek, needs a wider margin. */
-const ORIGIN_MARGIN = 1.25;
-const SHORT_BUFFER_MARGIN = 2.5;
-const SHORT_BUFFER_MS = 4.5 * second;
-/** The engine sends the origin request earlier by the origin's response time, up to this. */
-const ORIGIN_LEAD_MS = 1 * second;
-const UNMEASURED_BYTES_PER_SECOND = 1_000_000;
-
-/** How long a segment may take at most, the origin's part included. `BufferRamp` may allow less. */
-export function segmentBudgetMs({ dueInMs }: Playback): number {
-  const reserveMs = Math.max(MIN_RESERVE_MS, Math.min(SHORT_RESERVE_MS, dueInMs / 2), dueInMs / 3);
-  return Math.max(0, Math.min(MAX_WAIT_MS, dueInMs - reserveMs));
-}
-
-/** An origin request that starts within the budget may end this much after it. */
-const MAX_OVERRUN_MS = 1 * second;
-
-/** After this time a segment is late, and its player sees its progress, so that it can switch down. */
-export function segmentLateMs(playback: Playback): number {
-  const budgetMs = segmentBudgetMs(playback);
-  return budgetMs + Math.min(MAX_OVERRUN_MS, (playback.dueInMs - budgetMs) / 2);
-}
-
-/** A segment waits for peers until the origin can just deliver the rest within its budget. */
-export function segmentDeadline(
-  options: WaitOptions,
-  bandwidth: Line | undefined,
-  segment: Playback & { readonly lengthBytes: number; readonly budgetMs?: number },
-): Deadline {
-  const { lengthBytes, bytes = lengthBytes, budgetMs = segmentBudgetMs(segment) } = segment;
-  const bytesPerSecond =
-    bandwidth?.bytesPerSecond ?? options.minBytesPerSecond ?? UNMEASURED_BYTES_PER_SECOND;
-  const minBytesPerSecond = bytesPerSecond / (isShort(segment) ? SHORT_BUFFER_MARGIN : ORIGIN_MARGIN);
-  const responseMs = Math.max(0, (bandwidth?.firstByteMs ?? 0) - ORIGIN_LEAD_MS);
-  const originMs = responseMs + (Math.min(bytes, lengthBytes) * second) / minBytesPerSecond;
-  // Below 0 the first bytes are overdue. Otherwise the last ones would wait for peers until after the budget.
-  const firstByteMs = budgetMs - originMs;
-  return {
-    firstByteMs,
-    discoveryTimeoutMs: Math.max(0, Math.min(firstByteMs, discoveryTimeoutMs(options))),
-    minBytesPerSecond,
-    // A stream that is played while it loads is needed in order.
-    reorderMs: bytes < lengthBytes ? 0 : MAX_WAIT_MS,
-    stallMs: STALL_MS,
-  };
-}
-
-/** A live stream with short segments never has more than its target. */
-function isShort({ dueInMs, live, partMs, targetMs, durationMs = 0 }: Playback): boolean {
-  const isAtTarget = live && !partMs && targetMs && dueInMs > targetMs - durationMs / 2;
-  return dueInMs < SHORT_BUFFER_MS && !isAtTarget;
-}
 
 /** The same media after a wait of `ms`, in which playback continued. */
 export function later(playback: Playback, ms: number): Playback {

@@ -10,6 +10,7 @@ import type { PieceRun } from "../protocol/piece-run.ts";
 import type { Playing } from "../protocol/signaling/announce.ts";
 import type { NatKind } from "../protocol/signaling/nat.ts";
 import type { Title } from "../protocol/signaling/vouch.ts";
+import type { SegmentFacts } from "./transfer/segment-facts.ts";
 
 /** All inputs of the engine. The current time is passed to `step` separately. */
 export type Input =
@@ -37,7 +38,7 @@ export type Input =
   /** The swarms in which to meet the peers of a content that was added: at most 4. Replaces the previous ones. */
   | { readonly type: "meet"; readonly content: ContentId; readonly swarms: readonly ContentId[] }
   | { readonly type: "content-removed"; readonly content: ContentId }
-  | { readonly type: "wanted"; readonly want: Want }
+  | { readonly type: "wanted"; readonly want: PageWant }
   /** The page has read the want up to this byte of the resource. */
   | { readonly type: "consumed"; readonly want: WantId; readonly position: number }
   | { readonly type: "want-cancelled"; readonly want: WantId }
@@ -289,6 +290,8 @@ export interface Want {
   readonly start: number;
   readonly end: number;
   readonly deadline: Deadline;
+  /** What `deadline` was made from. */
+  readonly segment?: SegmentFacts;
   /** True for media in playback, such as a video segment. */
   readonly playing?: boolean;
   /** The reader may stop early, as a media element does, so origin requests end with the read-ahead window. */
@@ -297,6 +300,11 @@ export interface Want {
   readonly isWholeFile?: boolean;
   /** For a live segment: how long it is of use to other viewers. */
   readonly windowMs?: number;
+}
+
+/** For a player's segment the page states the facts, and the engine sets the deadline. */
+export interface PageWant extends Omit<Want, "deadline"> {
+  readonly deadline: Deadline | SegmentFacts;
 }
 
 /** When the bytes of a want are due. A piece that peers cannot deliver by then falls back to the origin. */
@@ -318,13 +326,9 @@ export interface Deadline {
   /** The longest allowed gap between two deliveries to the page. */
   readonly stallMs?: number;
   /** Set if the origin is the bottleneck. For this long, pieces that are on their way from peers do not fall back. */
-  readonly peersFirstMs?: number;
-  /** The minimum of `peersFirstMs` in a large live audience, where the fallbacks of joining viewers add up. */
-  readonly crowdMs?: number;
-  /** The same deadline without the player's buffer floor, for a large live audience that is still joining. */
-  readonly inRush?: Deadline;
-  /** The duration of an LL-HLS part. */
-  readonly partMs?: number | undefined;
+  readonly peersFirstMs?: number | undefined;
+  /** How long a live segment's blocks may wait for other viewers to announce them. */
+  readonly turnsMs?: number;
 }
 
 /** The size of a resource as the origin compresses it. Servers that compress on the fly do not state it. */

@@ -27,6 +27,7 @@ import { Gossip } from "./swarm/gossip.ts";
 import { Membership, Routes } from "./swarm/membership.ts";
 import type { OriginFetchers } from "./swarm/origin-fetchers.ts";
 import type { Viewing } from "./swarm/viewing.ts";
+import type { Audience } from "./transfer/segment-deadline.ts";
 import type { SuggestionPicker } from "./transfer/suggestion-picker.ts";
 import type { ContentTransfer } from "./transfer/transfer.ts";
 
@@ -169,6 +170,8 @@ export interface OpenContent {
   turnBackoffMs?: number;
   /** When the player requested its first segment. */
   firstSegmentAt?: number;
+  /** The size that the deadlines of its segments assume. */
+  audienceSize?: Audience["size"];
   /** The size of its main swarm, if the tracker has said it. */
   members: number | undefined;
 

@@ -2,15 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { ReadAhead, type Urgency } from "#sdk/client/engine-worker/read-ahead.ts";
-import type { Want } from "#sdk/engine/io.ts";
+import type { PageWant } from "#sdk/engine/io.ts";
 import type { Delivery } from "#sdk/runtime/engine-runner.ts";
 import { CONTENT, PIECE_BYTES, settled } from "#test/support/client/sample.ts";
+import { segmentFacts } from "#test/support/engine/segment-facts.ts";
 import { peerNo } from "#test/support/engine/stage.ts";
 
 const PIECES = 1000;
 
 /** A want of a file that the store has as a whole, but for the piece `lost`. */
-async function stored(lost?: number, changes: Partial<Want> = {}) {
+async function stored(lost?: number, changes: Partial<PageWant> = {}) {
   const sent: (Delivery & { urgency: Urgency; isUrgent: boolean })[] = [];
   const readAhead = new ReadAhead({
     read: async ({ piece }) => (piece === lost ? undefined : [Uint8Array.of(piece)]),
@@ -84,8 +85,8 @@ test("nothing is sent for a want that was cancelled while a piece was read", asy
 });
 
 test("the middle of a segment is sent in larger batches, unless playback waits for it or reads it as a stream", async () => {
-  const middle = async (changes: Partial<Want>) => (await stored(undefined, changes)).sent[1]?.urgency;
-  const ahead = { playing: true, deadline: { firstByteMs: 3000, minBytesPerSecond: 1 } };
+  const middle = async (changes: Partial<PageWant>) => (await stored(undefined, changes)).sent[1]?.urgency;
+  const ahead = { playing: true, deadline: segmentFacts({ dueInMs: 3000 }) };
   assert.equal(await middle(ahead), "later");
   assert.equal(await middle({ ...ahead, isStreamed: true }), "soon");
   assert.equal(await middle({ ...ahead, playing: false }), "soon");

@@ -1,5 +1,6 @@
 import { KIB, MIB } from "../../base/bytes.ts";
-import type { Want, WantId } from "../../engine/io.ts";
+import type { PageWant, WantId } from "../../engine/io.ts";
+import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
 import type { Delivery } from "../../runtime/engine-runner.ts";
 
 /** What a page gets of a want before it has read anything: it may open a thousand responses, and read none. */
@@ -9,7 +10,7 @@ const GROWTH = 4;
 const MAX_BYTES = 8 * MIB;
 
 interface Stream {
-  readonly want: Want;
+  readonly want: PageWant;
   readonly waiting: Delivery[];
   /** The page was sent the bytes before this one of the resource, and has read those before `consumed`. */
   sent: number;
@@ -41,7 +42,7 @@ export class ReadAhead {
     this.#parts = parts;
   }
 
-  add(want: Want): void {
+  add(want: PageWant): void {
     this.#streams.set(want.want, {
       want,
       waiting: [],
@@ -73,7 +74,7 @@ export class ReadAhead {
     if (stream.isReading) return;
     stream.isReading = true;
     const { want, start, end, playing, isStreamed, deadline } = stream.want;
-    const isAhead = playing && !isStreamed && deadline.firstByteMs > 0;
+    const isAhead = playing && !isStreamed && "dueInMs" in deadline && segmentBudgetMs(deadline) > 0;
     for (let next = stream.waiting[0]; next && hasRoom(stream); next = stream.waiting[0]) {
       stream.waiting.shift();
       const parts = await this.#parts.read(next);

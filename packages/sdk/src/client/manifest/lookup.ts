@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { segmentBudgetMs } from "../deadlines.ts";
+import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
 import type { PlainGet } from "../http.ts";
 import type { Playback } from "../segments/playback.ts";
 import type { ManifestIndex } from "./manifest-index.ts";

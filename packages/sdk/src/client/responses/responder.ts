@@ -10,7 +10,7 @@ import { isSegment, type PlainGet } from "../http.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Line, Playback } from "../segments/playback.ts";
-import { SegmentDeadlines } from "../segments/segment-deadlines.ts";
+import { SegmentHistory } from "../segments/segment-history.ts";
 import type { Segment } from "../segments/segment-predictor.ts";
 import type { TransferReason } from "../stats/cause.ts";
 import type { ManifestStatistics } from "../stats/manifest-statistics.ts";
@@ -55,14 +55,14 @@ const SMALL_RANGE_BYTES = 4 * MIB;
 export class Responder {
   readonly #parts: ResponderParts;
   readonly #fileDeadlines: FileDeadlines;
-  readonly #segmentDeadlines: SegmentDeadlines;
+  readonly #segments: SegmentHistory;
   /** Resources whose version at the origin differs from the listed one. */
   readonly #changed = new WeakSet<object>();
 
   constructor(parts: ResponderParts) {
     this.#parts = parts;
     this.#fileDeadlines = new FileDeadlines(parts.options, parts.environment.now());
-    this.#segmentDeadlines = new SegmentDeadlines(parts.options, parts.estimator);
+    this.#segments = new SegmentHistory(parts.options, parts.estimator);
   }
 
   /** Undefined for what the page has to fetch itself. */
@@ -113,8 +113,7 @@ export class Responder {
     const since = environment.now();
     const lengthBytes = range.end - range.start;
     let deliveredBytes = 0;
-    const segment =
-      playback && this.#segmentDeadlines.next(bandwidth(playback), { ...playback, lengthBytes }, since);
+    const segment = playback && this.#segments.next(bandwidth(playback), { ...playback, lengthBytes }, since);
     const took = () => isSegment(request) && segment?.took(environment.now() - since, deliveredBytes);
     const isMedia = /^(audio|video)\//.test(manifest.resource(resource).mediaType ?? "");
     const opened = new PageRequest({
@@ -133,7 +132,7 @@ export class Responder {
           manifest,
           resource,
           range,
-          deadline: segment?.deadline ?? this.#fileDeadlines.next(since, request.rates),
+          deadline: segment?.facts ?? this.#fileDeadlines.next(since, request.rates),
           playing: playback !== undefined,
           isStreamed: caller !== "page" && isMedia && !isSegment(request),
           isWholeFile: plan.status === 200 || request.isRest === true,

@@ -1,7 +1,7 @@
 import { MIB, toBase64Url } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Resource } from "../../content/manifest.ts";
-import type { Deadline, Input, WantId } from "../../engine/io.ts";
+import type { Input, PageWant, WantId } from "../../engine/io.ts";
 import type { Delivery } from "../../runtime/engine-runner.ts";
 import type { VerifiedPieces } from "../../runtime/verified-pieces.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
@@ -102,7 +102,7 @@ interface WantStreamParts {
   readonly manifest: ManifestIndex;
   readonly resource: number;
   readonly range: ByteRange;
-  readonly deadline: Deadline;
+  readonly deadline: PageWant["deadline"];
   /** True for media that is being played. */
   readonly playing: boolean;
   /** See `Want`. */

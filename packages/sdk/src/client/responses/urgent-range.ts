@@ -2,7 +2,7 @@ import { KIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import { MIN_PIECE_BYTES } from "../../content/limits.ts";
-import { segmentBudgetMs } from "../deadlines.ts";
+import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
 import type { Line, Playback } from "../segments/playback.ts";
 import type { Adoption } from "./adoption.ts";
 import { missingBytes } from "./missing-bytes.ts";

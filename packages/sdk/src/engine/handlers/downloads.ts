@@ -4,16 +4,17 @@ import type { ChunkFrame } from "../../protocol/frames/chunk.ts";
 import { FILE_LIST } from "../../protocol/frames/files.ts";
 import type { RejectFrame } from "../../protocol/frames/reject.ts";
 import type { Payload } from "../../protocol/payload.ts";
-import type { Input, OriginFailure, OriginFetchId, PieceSource, Want, WantId } from "../io.ts";
+import type { Input, OriginFailure, OriginFetchId, PageWant, PieceSource, WantId } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { cancelRequests, type EngineState, type OpenContent, planOriginNow, report } from "../state.ts";
 import type { Verification } from "../transfer/pieces.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
+import { withDeadline } from "./audience.ts";
 import { ban, strike } from "./connections.ts";
 import { onFileWanted } from "./file-swarms.ts";
 import { applyCompression, sampleCompression } from "./origin-encoding.ts";
 import { trustedBandwidth } from "./origin-speed.ts";
-import { onSegmentWanted, withAudienceDeadline } from "./segments.ts";
+import { onSegmentWanted } from "./segments.ts";
 import { sendInterest } from "./updates.ts";
 
 /*
@@ -21,10 +22,10 @@ import { sendInterest } from "./updates.ts";
  * planning.ts decides what is requested from whom.
  */
 
-export function onWanted(state: EngineState, given: Want): void {
+export function onWanted(state: EngineState, given: PageWant): void {
   const open = state.contents.get(given.content);
   if (!open) return;
-  const want = withAudienceDeadline(state, open, given);
+  const want = withDeadline(state, open, given);
   const { transfer } = open;
   if (transfer.geometry.hasResource(want.resource)) {
     transfer.wants.add(want, state.now, trustedBandwidth(state));

@@ -8,10 +8,11 @@ import type { ChunkRequest } from "../transfer/peer-plan.ts";
 import type { PlanContext, Supplier } from "../transfer/piece-sources.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import type { Wants } from "../transfer/wants.ts";
+import { reviewAudience } from "./audience.ts";
 import { checkConnectionsSoon } from "./connections.ts";
 import { abandonUnwanted, usedByOthers, yieldBackground } from "./downloads.ts";
 import { announceTimeoutAt, peersBeingDialled } from "./file-swarms.ts";
-import { isLiveCrowd, onOriginCancelled, onSegmentFallback } from "./segments.ts";
+import { onOriginCancelled, onSegmentFallback } from "./segments.ts";
 import { isInterestExpected } from "./sharing.ts";
 
 /*
@@ -32,13 +33,14 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   if (transfer.rests())
     return withOrigin ? onOriginPlanned(state, open, Number.POSITIVE_INFINITY) : undefined;
   if (!withOrigin && !peersHaveFreeSlots(state)) return planWhenPaced(state, open);
+  reviewAudience(state, open);
   const suppliers = suppliersOf(state, transfer);
   const plan = transfer.plan({
     now: state.now,
     self: state.self,
     suppliers,
     maxFetchers: OriginFetchers.size,
-    isCrowd: mayBeLiveCrowd(state, open),
+    mayBeLargeAudience: open.audienceSize !== "small",
     // An origin fetcher may play another rendition, or not reach our position for an hour.
     fetchers: withOrigin && !transfer.wants.playing ? (open.fetchers?.members(state.now) ?? []) : [],
     hasOrigin: open.origin,
@@ -76,14 +78,6 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   }
   for (const { want, error } of plan.failed) state.effects.push({ type: "want-failed", want, error });
   if (plan.failed.length > 0) abandonUnwanted(state, transfer);
-}
-
-/** A joining viewer requests a segment before the tracker has said how large the audience is. */
-function mayBeLiveCrowd(state: EngineState, open: OpenContent): boolean {
-  const { members, transfer } = open;
-  if (!transfer.geometry.isBroadcast || !transfer.wants.playing) return false;
-  const isPending = members === undefined && state.now < announceTimeoutAt(state, transfer.content);
-  return isLiveCrowd(state, open, isPending ? Number.POSITIVE_INFINITY : (members ?? 0));
 }
 
 function onOriginPlanned({ now }: EngineState, open: OpenContent, nextAt: number): void {

@@ -3,13 +3,15 @@ import { second } from "../../base/time.ts";
 import { CAN_EXPECT, CAN_EXPECT_FILES, SEEDS_LIVE } from "../../protocol/capabilities.ts";
 import type { ExpectingFrame } from "../../protocol/frames/expecting.ts";
 import type { Want } from "../io.ts";
-import { type Peer, uploadRate } from "../peers/peer.ts";
+import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
 import { blockOf, blocksOf } from "../transfer/expected-blocks.ts";
 import type { OriginRun } from "../transfer/origin-plan.ts";
+import { isRush } from "../transfer/segment-deadline.ts";
+import { audienceOf, isLargeAudience, liveAudienceSize } from "./audience.ts";
 import { isFollower, isSource, SOURCE_MS } from "./sources.ts";
 
-/* Which peers get a video's segments before us, and word of those that are on their way. */
+/* Which peers get a video's segments before us, and which blocks are on their way. */
 
 /** A peer that has any of a segment when the player requests it is ahead of us. */
 export function onSegmentWanted(state: EngineState, open: OpenContent, want: Want): void {
@@ -38,55 +40,17 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
   expected.hasNews = true;
 }
 
-/** A live audience that is too large for each viewer to know all others, and shares no site's link. */
-export function isLiveCrowd(
-  { options, siteGroup }: EngineState,
-  open: OpenContent,
-  members = open.members ?? 0,
-): boolean {
-  return (
-    open.transfer.geometry.isBroadcast && members > options.maxConnections && siteGroup.name === undefined
-  );
-}
-
-const RUSH_MS = 60 * second;
-
-/**
- * A viewer's first minute in a large live audience, which may be joining in a rush. Early fallbacks would then fill the origin,
- * and make segments late for all.
- */
-function isRush(state: EngineState, open: OpenContent): boolean {
-  const { firstSegmentAt = state.now } = open;
-  return state.now < firstSegmentAt + RUSH_MS && isLiveCrowd(state, open);
-}
-
-/**
- * Live viewers have the same deadlines, and an LL-HLS part has little time to spread, so many would fall back together. Those who
- * upload the most therefore go first, and one origin request then serves their followers too.
- */
-export function withAudienceDeadline(state: EngineState, open: OpenContent, want: Want): Want {
-  const { inRush, partMs } = want.deadline;
-  if (!inRush && !partMs) return want;
-  const deadline = { ...(inRush && isRush(state, open) ? inRush : want.deadline) };
-  if (partMs) {
-    const copies = (uploadRate(state.peers.values(), state.now) * partMs) / second / (want.end - want.start);
-    deadline.firstByteMs /= 1 + copies / 2;
-  }
-  return { ...want, deadline };
-}
-
 /** A viewer fetches as many blocks immediately as its uplink passes on in this share of the time until its fallback. */
 const HEAD_START_SHARE = 1 / 4;
-/** In a large audience, one viewer in this many does not wait for word of a block, and the others at most this long. */
+/** In a large audience, one viewer in this many does not wait for an `expecting` frame. */
 const VIEWERS_PER_FETCHER = 16;
-const MAX_WORD_WAIT_MS = 1 * second;
 
 /**
  * Sets when we fetch each block of a live segment from the origin, unless another viewer has by then. The blocks come in random
  * order, each once our uplink could have passed on those before it. So the viewers who request a segment first split it by their
  * uplinks, and one who does not upload waits until its deadline.
  *
- * In a large audience, many request it before word has reached them. They first wait for a random time that is short for only
+ * In a large audience, many request it before an `expecting` frame has reached them. They first wait for a random time that is short for only
  * a few, as in multicast feedback suppression (Nonnenmacher and Biersack 1999).
  */
 function drawTurns(
@@ -95,15 +59,14 @@ function drawTurns(
   { want, blocks }: { want: Want; blocks: number[] },
 ): void {
   const { random, uploadAllowed, uplink, options, peers, now } = state;
-  const isCrowd = isLiveCrowd(state, open);
+  const isLarge = liveAudienceSize(state, open) === "large";
   const isSplit = [...peers.values()].some((peer) => mayFetchToo(state, peer));
-  if (options.seedsLive || !(isCrowd || isSplit)) return;
-  const { firstByteMs, peersFirstMs = firstByteMs, crowdMs = peersFirstMs } = want.deadline;
-  const maxWaitMs = Math.min(MAX_WORD_WAIT_MS, Math.max(0, crowdMs) / 2);
+  if (options.seedsLive || !(isLarge || isSplit)) return;
+  const { firstByteMs, turnsMs = 0 } = want.deadline;
   const drawWaitMs = () =>
-    isCrowd
-      ? maxWaitMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
-      : Math.min(maxWaitMs, open.turnBackoffMs ?? 0);
+    isLarge
+      ? turnsMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
+      : Math.min(turnsMs, open.turnBackoffMs ?? 0);
   const waitsMs = blocks.map(drawWaitMs).sort((a, b) => a - b);
   const bytesPerSecond = uploadAllowed ? Math.min(uplink.bytesPerSecond, options.uploadBytesPerSecond) : 0;
   const blockMs = isSplit ? ((want.end - want.start) * second) / blocks.length / bytesPerSecond : 0;
@@ -124,7 +87,7 @@ const MAX_BACKOFF_MS = second / 4;
  * playlist at the same interval, so that would repeat for each segment. The one who cancels therefore delays its turns at random.
  */
 export function onOriginCancelled(state: EngineState, open: OpenContent): void {
-  if (open.transfer.geometry.isBroadcast && !isLiveCrowd(state, open))
+  if (open.transfer.geometry.isBroadcast && liveAudienceSize(state, open) !== "large")
     open.turnBackoffMs = state.random.next() * MAX_BACKOFF_MS;
 }
 
@@ -160,7 +123,7 @@ export function onSegmentFallback(state: EngineState, open: OpenContent, run: Or
   const { resource, first, takenOver } = run;
   for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
   const hasWaited = wants.ofResource(resource).some(({ since }) => now >= since + MIN_PROMISE_MS);
-  if (isRush(state, open) || !hasWaited || availability.of(first) > 0) return;
+  if (isRush(audienceOf(state, open)) || !hasWaited || availability.of(first) > 0) return;
   const promisedBy = expected.promisedBy(blockOf(geometry, first));
   for (const peer of peers.values())
     peer.brokePromise ||= promisedBy?.has(peer.id) || (takenOver && peer.wants(content, first));
@@ -193,13 +156,13 @@ const STARTUP_MS = 2.5 * second;
  * Until when new connections wait for the origin's first segment, if they do: on a slow link the opening frames of a
  * dozen peers would delay it by a third. Only a large audience has that many, and others to dial after a refusal.
  */
-export function startupEndsAt({ contents, siteGroup, options, now }: EngineState): number | undefined {
+export function startupEndsAt(state: EngineState): number | undefined {
+  const { contents, siteGroup, now } = state;
   if (siteGroup.name !== undefined) return undefined;
   for (const open of contents.values()) {
-    const { origin, members = 0, firstSegmentAt = now } = open;
+    const { origin, firstSegmentAt = now } = open;
     const endsAt = firstSegmentAt + STARTUP_MS;
-    if (now < endsAt && origin && members > options.maxConnections && hasLateSegment(open, now))
-      return endsAt;
+    if (now < endsAt && origin && isLargeAudience(state, open) && hasLateSegment(open, now)) return endsAt;
   }
   return undefined;
 }

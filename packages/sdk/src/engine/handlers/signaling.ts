@@ -15,10 +15,11 @@ import {
   swarmsOf,
 } from "../state.ts";
 import { NEWCOMER_DEGREE } from "../swarm/membership.ts";
+import { liveAudienceSize } from "./audience.ts";
 import { disconnect, strike } from "./connections.ts";
 import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";
 import { isInSwarm, meetingTimeoutAt } from "./meeting.ts";
-import { isLiveCrowd, startupEndsAt } from "./segments.ts";
+import { startupEndsAt } from "./segments.ts";
 import { isSource, missingSources, sourceCount, WANTED_SOURCES } from "./sources.ts";
 
 /*
@@ -50,12 +51,12 @@ function degreeFor(state: EngineState, swarm: ContentId): number {
  * Live viewers keep their connections. If each dialled more than half of its slots, only the latest to join would have free
  * ones. The audience would become a chain, with dozens of hops from one end to the other.
  */
-const CROWD_DIAL_SHARE = 0.4;
+const LIVE_DIAL_SHARE = 0.4;
 
 function dialTarget(state: EngineState, open: OpenContent | undefined): number {
   const { targetConnections, maxConnections } = state.options;
-  return open && isLiveCrowd(state, open)
-    ? Math.min(targetConnections, Math.ceil(CROWD_DIAL_SHARE * maxConnections))
+  return open && liveAudienceSize(state, open) === "large"
+    ? Math.min(targetConnections, Math.ceil(LIVE_DIAL_SHARE * maxConnections))
     : targetConnections;
 }
 
@@ -145,8 +146,9 @@ function dialSources(state: EngineState, open: OpenContent): void {
 function dialMeetingSwarms(state: EngineState, open: OpenContent): void {
   const { now, membership, options } = state;
   const swarms = open.meetingSwarms.filter((swarm) => membership.mayHaveCandidates(swarm, now));
-  // A crowd has enough viewers of each track, and the title's swarm has those of all renditions.
-  const skipsTitle = isLiveCrowd(state, open) && swarms.length > 1 && swarms[0] === open.meetingSwarms[0];
+  // A large audience has enough viewers of each track, and the title's swarm has those of all renditions.
+  const skipsTitle =
+    liveAudienceSize(state, open) === "large" && swarms.length > 1 && swarms[0] === open.meetingSwarms[0];
   if (skipsTitle) swarms.shift();
   if (swarms.length === 0) return;
   const isAnnouncing = !skipsTitle && now < meetingTimeoutAt(state, open);

@@ -3,6 +3,7 @@ import { ADDRESS_GROUP } from "../../protocol/signaling/peers.ts";
 import type { Announcement } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { announceAllBy, type EngineState, type OpenContent } from "../state.ts";
+import { isLargeAudience } from "./audience.ts";
 import { disconnect } from "./connections.ts";
 import { isFollower, isSource } from "./sources.ts";
 
@@ -48,13 +49,13 @@ export function intervalInGroup({ siteGroup: { strandedAt }, now }: EngineState,
 
 /** Call with each segment that the player requests. Neighbours who watch something else must not keep us from all others. */
 export function reviewGroup(state: EngineState, open: OpenContent): void {
-  const { siteGroup: group, peers, options, now } = state;
+  const { siteGroup: group, peers, now } = state;
   if (group.strandedAt === undefined) return;
   const gapMs = Math.min(MAX_GAP_MS, now - (group.reviewedAt ?? now));
   group.reviewedAt = now;
   // In a group too large to know all of, the search for sources goes on.
   const isShared =
-    (open.members ?? 0) > options.maxConnections ||
+    isLargeAudience(state, open) ||
     [...peers.values()].some((peer) => isInSwarmsOf(open, peer) && sharesVideo(state, peer));
   group.unsharedMs = isShared ? 0 : (group.unsharedMs ?? 0) + gapMs;
   if (group.unsharedMs >= STRANDED_AFTER_MS && !group.isAlone) announceAllBy(state, now);

@@ -3,6 +3,7 @@ import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, swarmsOf } from "../state.ts";
 import { Viewing } from "../swarm/viewing.ts";
+import { isLargeAudience } from "./audience.ts";
 import { disconnect } from "./connections.ts";
 import { redundantPeer } from "./signaling.ts";
 import { reviewGroup } from "./site-group.ts";
@@ -29,7 +30,7 @@ export function onPlaying(
   open.viewing ??= new Viewing(playing.track, now);
   reviewGroup(state, open);
   if (bytesPerSecond !== undefined) reviewLink(state, bytesPerSecond, partBytes);
-  if (open.viewing.hasMatches && (open.members ?? 0) > state.options.maxConnections) dropUnusedPeer(state);
+  if (open.viewing.hasMatches && isLargeAudience(state, open)) dropUnusedPeer(state);
   const isWithAll = state.peers.size + 1 >= (open.members ?? Number.POSITIVE_INFINITY);
   if (!open.viewing.requested(playing, !isWithAll && missingSources(state) > 0, now)) return;
   for (const swarm of swarmsOf(open)) state.announcer.announceBy(swarm, now, ANNOUNCE_EVERY_MS);

@@ -3,7 +3,7 @@ import type { Geometry } from "../../content/geometry.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { Deadline, Want } from "../io.ts";
 
-/* Turns a want's `Deadline`, chosen in client/deadlines.ts, into a deadline for each missing piece. */
+/* Turns a want's `Deadline`, chosen in client/deadlines.ts or segment-deadline.ts, into a deadline for each missing piece. */
 
 /** A new origin measurement applies retroactively for at most this long. */
 const RETROACTIVE_MS = 1 * second;
@@ -68,7 +68,7 @@ export function plainRate({ want, ratio }: ActiveWant, { trusted, last }: Origin
 
 /** A want and its progress. Positions are byte offsets in the resource. */
 export interface ActiveWant {
-  readonly want: Want;
+  want: Want;
   readonly since: number;
   readonly schedule: DeadlineSchedule;
   /** The first undelivered byte, and when it last advanced. */
@@ -91,7 +91,6 @@ export interface DueWindow {
   readonly since: number;
   /** See `Deadline`. */
   readonly peersFirstMs?: number | undefined;
-  readonly crowdMs?: number | undefined;
   /** `prefetch`: not requested by the page yet, and never fetched from the origin. */
   readonly kind: "file" | "playing" | "prefetch";
   /** Set for a file that the origin compresses; see compressed-origin.ts. */
@@ -104,11 +103,6 @@ export interface DueWindow {
     /** The deadline has to hold even if peers leave, and the stream repeats what they have sent. */
     readonly isStrict: boolean;
   };
-}
-
-/** For how long after its request a window's pieces stay with peers, even if they are overdue. */
-export function peersFirstMsOf({ peersFirstMs = 0, crowdMs = 0 }: DueWindow, isCrowd: boolean): number {
-  return Math.max(peersFirstMs, isCrowd ? crowdMs : 0);
 }
 
 /** A missing piece and its deadlines. */
@@ -153,7 +147,6 @@ export function duePieces(
       stallMs,
       hasFixedStart,
       peersFirstMs,
-      crowdMs,
     } = want.deadline;
     const end = readAheadEnd(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
@@ -175,7 +168,6 @@ export function duePieces(
       since,
       kind,
       peersFirstMs,
-      crowdMs,
       ...(stream && { stream }),
     };
     // Pieces from the front save nothing once the stream starts.

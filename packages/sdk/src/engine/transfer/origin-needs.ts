@@ -1,6 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { type DuePiece, type DueWindow, fallbackTimes, peersFirstMsOf } from "./deadlines.ts";
+import { type DuePiece, type DueWindow, fallbackTimes } from "./deadlines.ts";
 import {
   type ExpectedSource,
   isKnownPeer,
@@ -73,9 +73,7 @@ function leavesRoomForDials(
 const SILENT_PEERS_MS = 3 * second;
 
 /** A fallback would slow the one copy that a full origin is sending for all. So it waits while peers make progress. */
-function originSparedUntil(window: DueWindow, { isCrowd }: PlanContext, chunkAt: number): number {
-  const { since } = window;
-  const peersFirstMs = peersFirstMsOf(window, isCrowd);
+function originSparedUntil({ since, peersFirstMs }: DueWindow, chunkAt: number): number {
   return peersFirstMs ? Math.min(since + peersFirstMs, Math.max(since, chunkAt) + SILENT_PEERS_MS) : 0;
 }
 
@@ -140,7 +138,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       // Pieces are not requested from peers that would be late, so waiting would gain nothing.
       if (!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)) requestAt = now;
     }
-    const sparedUntil = originSparedUntil(one.window, context, chunkAt);
+    const sparedUntil = originSparedUntil(one.window, chunkAt);
     requestAt = Math.max(requestAt, sparedUntil);
     const soon = requestAt - COALESCE_MS <= now;
     const late = peerRate === undefined || now + ((aheadBytes + length) * second) / peerRate > dueAt;

@@ -3,7 +3,7 @@ import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import { inRun, type PieceRun } from "../../protocol/piece-run.ts";
 import { compressionRatio, tailOnPeers } from "./compressed-origin.ts";
-import { type DuePiece, peersFirstMsOf } from "./deadlines.ts";
+import type { DuePiece } from "./deadlines.ts";
 import { COALESCE_MS, isSmall, MAX_LEAD_MS, originLeadMs } from "./origin-needs.ts";
 import type { PlanContext, Supplier, TransferState } from "./piece-sources.ts";
 
@@ -198,7 +198,7 @@ class UnrequestedPieces {
   /** True for a begun piece of a segment that the origin will send first. On a slow link its rest would delay the segment. */
   isOvertaken(piece: number, peerMs: number): boolean {
     const { transfer, context } = this.#input;
-    const next = transfer.wants.playing && !context.isCrowd ? this.#originNext(piece) : undefined;
+    const next = transfer.wants.playing && !context.mayBeLargeAudience ? this.#originNext(piece) : undefined;
     if (next === undefined) return false;
     const originMs = transfer.origin.deliveryMs((piece + 1 - next) * transfer.geometry.length(next), context);
     return peerMs + COVERED_MARGIN_MS > originMs;
@@ -250,7 +250,7 @@ class UnrequestedPieces {
     if (!context.hasOrigin) return false;
     if (origin.status(resource).retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;
-    if (peersFirstMsOf(window, context.isCrowd)) return false;
+    if (window.peersFirstMs) return false;
     const originMs = origin.deliveryMs(this.#index.bytesBefore[at] as number, context);
     const next = this.#originNext(piece);
     if (next === undefined)

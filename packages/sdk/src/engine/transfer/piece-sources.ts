@@ -39,8 +39,8 @@ export interface PlanContext {
   readonly fetchers: readonly PeerId[];
   /** The size of a full set of origin fetchers. */
   readonly maxFetchers: number;
-  /** See `Deadline.crowdMs`. */
-  readonly isCrowd: boolean;
+  /** A live stream is being played, and its audience is not known to be small. */
+  readonly mayBeLargeAudience: boolean;
   /** If false, plan only the requests to peers. */
   readonly withOrigin: boolean;
   /** Peers that are being dialled, or are connected and have not sent their interest yet. */

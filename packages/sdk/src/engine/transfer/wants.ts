@@ -13,6 +13,7 @@ import {
   type OriginRates,
   plainRate,
 } from "./deadlines.ts";
+import type { SegmentFacts } from "./segment-facts.ts";
 
 /** `roughlyDue` refreshes its list at least once in this many calls. */
 const MAX_STALE_CALLS = 16;
@@ -143,6 +144,17 @@ export class Wants {
     this.version++;
     if (active.want.playing) this.#playing--;
     return this.#wants.delete(id);
+  }
+
+  /** Sets `Deadline.peersFirstMs` anew for each segment. */
+  revise(peersFirstMsOf: (segment: SegmentFacts) => number | undefined): void {
+    for (const active of this.#wants.values()) {
+      const { segment, deadline } = active.want;
+      const peersFirstMs = segment ? peersFirstMsOf(segment) : deadline.peersFirstMs;
+      if (peersFirstMs === deadline.peersFirstMs) continue;
+      active.want = { ...active.want, deadline: { ...deadline, peersFirstMs } };
+      this.invalidate();
+    }
   }
 
   measured(rates: OriginRates, now: number): void {

@@ -1,8 +1,8 @@
 import type { FragmentLoaderContext, LoaderCallbacks, LoaderConfiguration, LoaderStats } from "hls.js";
-import { segmentLateMs } from "../../client/deadlines.ts";
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
 import type { SegmentInit, StartCopy } from "../../client/segments/segment-copy.ts";
+import { segmentLateMs } from "../../engine/transfer/segment-deadline.ts";
 import { reportListenerError } from "../../platform/console.ts";
 import type { GuardedSource } from "./guarded-source.ts";
 import { loadTimes } from "./segment-source.ts";

@@ -1,7 +1,7 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
-import { segmentBudgetMs } from "../../client/deadlines.ts";
 import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
+import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
 import { type CurrentSource, type GuardedSource, guardedSource } from "./guarded-source.ts";
 import { hiddenField } from "./hidden-field.ts";
 import { leftToPlayer, type SegmentRequest, sharedRequest } from "./segment-request.ts";

@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
-import { segmentLateMs } from "../../client/deadlines.ts";
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import { segmentLateMs } from "../../engine/transfer/segment-deadline.ts";
 import { loadTimes, type SegmentSource } from "./segment-source.ts";
 import type { VhsRequest } from "./videojs-api.ts";
 import { DONE, setMembers, setResponse } from "./xhr-response.ts";

@@ -2,16 +2,22 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SwarmBandwidth } from "#sdk/client/bandwidth/swarm-bandwidth.ts";
 import type { Playback } from "#sdk/client/segments/playback.ts";
-import { SegmentDeadlines } from "#sdk/client/segments/segment-deadlines.ts";
+import { SegmentHistory } from "#sdk/client/segments/segment-history.ts";
+import { type Audience, segmentDeadline } from "#sdk/engine/transfer/segment-deadline.ts";
+import { SMALL_AUDIENCE } from "#test/support/engine/segment-facts.ts";
+
+const LARGE: Audience = { ...SMALL_AUDIENCE, size: "large" };
 
 /** Segments of 800 kB with 9 s of buffer, and so a budget of 6 s. */
 function viewer(originRate: number, peersRate = 0) {
   const swarm = new SwarmBandwidth();
   if (peersRate) swarm.received(peersRate, 1000, 0);
-  const deadlines = new SegmentDeadlines({}, { swarm, originAlone: originRate });
+  const history = new SegmentHistory({}, { swarm, originAlone: originRate });
   const origin = { bytesPerSecond: originRate, firstByteMs: 0 };
-  const next = (playback: Partial<Playback> = {}) =>
-    deadlines.next(origin, { dueInMs: 9000, lengthBytes: 800_000, ...playback }, 0);
+  const next = (playback: Partial<Playback> = {}, audience = SMALL_AUDIENCE) => {
+    const { facts, took } = history.next(origin, { dueInMs: 9000, lengthBytes: 800_000, ...playback }, 0);
+    return { deadline: segmentDeadline(facts, audience), took };
+  };
   return { swarm, next };
 }
 
@@ -43,18 +49,22 @@ test("a live viewer's first three segments ahead of playback wait for peers, but
 
 test("in a large audience too, unless the buffer is short or peers are known to be too slow", () => {
   const waits = ({ next }: ReturnType<typeof viewer>) =>
-    [0, 2000, 4000, 4000, 4000].map((dueInMs) => next({ dueInMs, live: true }).deadline.crowdMs ?? 0);
+    [0, 2000, 4000, 4000, 4000].map(
+      (dueInMs) => next({ dueInMs, live: true }, LARGE).deadline.peersFirstMs ?? 0,
+    );
   assert.deepEqual(waits(viewer(4_000_000)), [0, 0, 2000, 2000, 0]);
   assert.deepEqual(waits(viewer(400_000)), [0, 0, 500, 500, 0]);
   assert.deepEqual(waits(viewer(400_000, 100_000)), [0, 0, 0, 0, 0]);
 });
 
-test("a live segment has a second deadline for a rush, which ignores the buffer floor", () => {
+test("in its first minute in a large live audience, a viewer has no buffer floor", () => {
   const live = { live: true, durationMs: 4000, targetMs: 9000 };
-  const { firstByteMs, inRush } = viewer(4_000_000).next(live).deadline;
-  const withoutTarget = viewer(4_000_000).next({ live: true }).deadline;
-  assert.equal(inRush?.firstByteMs, withoutTarget.firstByteMs);
-  assert.ok(firstByteMs < withoutTarget.firstByteMs);
+  const waitMs = (playback: Partial<Playback>, audience: Audience) =>
+    viewer(4_000_000).next(playback, audience).deadline.firstByteMs;
+  const withoutFloorMs = waitMs({ live: true }, SMALL_AUDIENCE);
+  assert.equal(waitMs(live, LARGE), withoutFloorMs);
+  assert.ok(waitMs(live, SMALL_AUDIENCE) < withoutFloorMs);
+  assert.ok(waitMs(live, { ...LARGE, watchedMs: 60_000 }) < withoutFloorMs);
 });
 
 test("a segment that is late or abandoned caps the estimate at the rate at which it came", () => {
@@ -70,9 +80,8 @@ test("a segment that is late or abandoned caps the estimate at the rate at which
 });
 
 test("after a segment that waited and came late the next ones do not wait, until that has faded", () => {
-  const deadlines = new SegmentDeadlines({}, { swarm: new SwarmBandwidth(), originAlone: 0 });
-  const next = () =>
-    deadlines.next({ bytesPerSecond: 2_500_000, firstByteMs: 0 }, { dueInMs: 4000, lengthBytes: 800_000 }, 0);
+  const { next: nextOf } = viewer(2_500_000);
+  const next = () => nextOf({ dueInMs: 4000 });
   const first = next();
   first.took(1900);
   assert.equal(next().deadline.firstByteMs, first.deadline.firstByteMs);

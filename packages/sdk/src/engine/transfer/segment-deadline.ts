@@ -1,0 +1,143 @@
+import { second } from "../../base/time.ts";
+import type { Deadline } from "../io.ts";
+import type { SegmentFacts } from "./segment-facts.ts";
+
+/*
+ * How long a video segment waits for peers. The page measures, the engine knows the audience, and `segmentDeadline` decides.
+ * The planners only carry that out.
+ */
+
+/** What the engine knows. */
+export interface Audience {
+  /** Of a live stream; `pending` while the tracker has yet to say. Any other counts as small. */
+  readonly size: "small" | "large" | "pending";
+  /** The time since this viewer's first segment. */
+  readonly watchedMs: number;
+  /** What this viewer uploads now. */
+  readonly uploadBytesPerSecond: number;
+}
+
+export function segmentDeadline(segment: SegmentFacts, audience: Audience): Deadline {
+  const { lengthBytes, bytes = lengthBytes, origin, partMs } = segment;
+  const earlier = { ...segment, dueInMs: Math.max(0, segment.dueInMs - segment.earlyMs) };
+  const budgetMs =
+    segment.live && isRush(audience)
+      ? segmentBudgetMs(earlier)
+      : Math.min(segmentBudgetMs(earlier), segment.floorBudgetMs);
+
+  // The segment waits until the origin can just deliver the rest within the budget.
+  const bytesPerSecond =
+    origin?.bytesPerSecond ?? segment.assumedBytesPerSecond ?? UNMEASURED_BYTES_PER_SECOND;
+  const minBytesPerSecond = bytesPerSecond / (isShort(earlier) ? SHORT_BUFFER_MARGIN : ORIGIN_MARGIN);
+  const responseMs = Math.max(0, (origin?.firstByteMs ?? 0) - ORIGIN_LEAD_MS);
+  const fallbackMs = responseMs + (Math.min(bytes, lengthBytes) * second) / minBytesPerSecond;
+  // Below 0 the first bytes are overdue. Otherwise the last ones would wait for peers until after the budget.
+  const waitMs = budgetMs - fallbackMs;
+
+  // An LL-HLS part has little time to spread. Those who upload the most fall back first, and so serve their followers too.
+  const copies = segment.live && partMs ? (audience.uploadBytesPerSecond * partMs) / second / lengthBytes : 0;
+  const firstByteMs = waitMs / (1 + copies / 2);
+
+  const beyond = fullOriginWaits(segment);
+  const peersFirstMs = audience.size === "small" ? beyond.small : (beyond.large ?? beyond.small);
+  return {
+    firstByteMs,
+    discoveryTimeoutMs: Math.max(0, Math.min(waitMs, segment.discoveryTimeoutMs)),
+    minBytesPerSecond,
+    // A stream that is played while it loads is needed in order.
+    reorderMs: bytes < lengthBytes ? 0 : MAX_WAIT_MS,
+    stallMs: STALL_MS,
+    peersFirstMs,
+    turnsMs: Math.min(MAX_TURNS_MS, Math.max(0, beyond.large ?? beyond.small ?? firstByteMs) / 2),
+  };
+}
+
+// The buffer
+
+/** A segment must arrive while a third of the player's buffer is left: half of a short buffer, and at least this much. */
+const MIN_RESERVE_MS = second / 2;
+const SHORT_RESERVE_MS = 2.5 * second;
+/** Players time out a request after 20 s (dash.js), or after 5 s without progress (Shaka). */
+const MAX_WAIT_MS = 10 * second;
+const STALL_MS = 4 * second;
+/** An origin request that starts within the budget may end this much after it. */
+const MAX_OVERRUN_MS = 1 * second;
+
+/** How long a segment may take at most, the origin's part included. The buffer floor may allow less. */
+export function segmentBudgetMs({ dueInMs }: Pick<SegmentFacts, "dueInMs">): number {
+  const reserveMs = Math.max(MIN_RESERVE_MS, Math.min(SHORT_RESERVE_MS, dueInMs / 2), dueInMs / 3);
+  return Math.max(0, Math.min(MAX_WAIT_MS, dueInMs - reserveMs));
+}
+
+/** After this time a segment is late, and its player sees its progress, so that it can switch down. */
+export function segmentLateMs(segment: Pick<SegmentFacts, "dueInMs">): number {
+  const budgetMs = segmentBudgetMs(segment);
+  return budgetMs + Math.min(MAX_OVERRUN_MS, (segment.dueInMs - budgetMs) / 2);
+}
+
+// The fallback
+
+/** The origin may be slower than it was measured. A short buffer, as at startup or after a seek, needs a wider margin. */
+const ORIGIN_MARGIN = 1.25;
+const SHORT_BUFFER_MARGIN = 2.5;
+const SHORT_BUFFER_MS = 4.5 * second;
+/** The engine sends the origin request earlier by the origin's response time, up to this. */
+const ORIGIN_LEAD_MS = 1 * second;
+const UNMEASURED_BYTES_PER_SECOND = 1_000_000;
+
+/** A live stream with short segments never has more than its target. */
+function isShort({ dueInMs, live, partMs, targetMs, durationMs = 0 }: SegmentFacts): boolean {
+  const isAtTarget = live && !partMs && targetMs && dueInMs > targetMs - durationMs / 2;
+  return dueInMs < SHORT_BUFFER_MS && !isAtTarget;
+}
+
+// A large live audience
+
+const RUSH_MS = 60 * second;
+const MAX_TURNS_MS = 1 * second;
+
+/**
+ * A viewer's first minute in a large live audience, which may be joining all at once. Early fallbacks would then fill the origin,
+ * and make segments late for all.
+ */
+export function isRush({ size, watchedMs }: Audience): boolean {
+  return size === "large" && watchedMs < RUSH_MS;
+}
+
+// A full origin
+
+/** An origin that needs longer for a segment is the bottleneck, unless peers are below this share of its rate. */
+const SLOW_ORIGIN_MS = 1 * second;
+const PEERS_SHARE = 1 / 2;
+/** A source keeps up with playback if it sends a segment in this share of its duration. */
+const KEEPS_UP_SHARE = 0.9;
+/** A live viewer's first segments wait for its connections. */
+const JOINING_SEGMENTS = 3;
+/** With less buffer, a moment of bad Wi-Fi would stall playback after that wait. */
+const MIN_JOINING_BUFFER_MS = 2 * second;
+
+/** How long pieces that are on their way from peers stay with them, even if they are overdue, by the audience's size. */
+function fullOriginWaits(segment: SegmentFacts): Partial<Record<"small" | "large", number>> {
+  const { lengthBytes, dueInMs, durationMs = 0, live, partMs, origin, aloneMs, peersMs } = segment;
+  const budgetMs = segmentBudgetMs(segment);
+  if (!segment.isVideo || budgetMs === 0) return {};
+  const originMs = (lengthBytes * second) / (origin?.bytesPerSecond ?? Number.POSITIVE_INFINITY);
+  const keepsUp = (ms: number) => ms < KEEPS_UP_SHARE * durationMs;
+  const isOriginSlow = originMs > Math.max(SLOW_ORIGIN_MS, PEERS_SHARE * peersMs) && segment.isSharing;
+  const sparingMs = Math.min(MAX_WAIT_MS, Math.max(budgetMs, originMs));
+  const isOriginBehind = isOriginSlow && !keepsUp(aloneMs);
+  if (isOriginBehind) return { small: sparingMs };
+
+  const isNew = segment.count < JOINING_SEGMENTS && live && partMs === undefined;
+  // Peers that are known to be too slow would upload what the origin then sends as well.
+  const mayPeersHelp = !Number.isFinite(peersMs) || peersMs <= budgetMs;
+  const isJoining = isNew && dueInMs > MIN_JOINING_BUFFER_MS && mayPeersHelp;
+  const mayBeFull = live && isOriginSlow;
+  if (!isJoining && !mayBeFull) return {};
+  const inTimeMs = Math.min(budgetMs, segmentLateMs(segment) - ORIGIN_MARGIN * originMs);
+  return {
+    ...(inTimeMs > 0 && (isJoining || keepsUp(peersMs)) && { small: inTimeMs }),
+    // It may be this viewer's own link that is slow. Only in a large audience, and beside faster peers, is the origin taken for full.
+    large: mayBeFull && originMs > peersMs ? sparingMs : Math.max(0, inTimeMs),
+  };
+}
