@@ -52,6 +52,8 @@ export class SimOrigin {
   requests = 0;
   /** Egress, whether the bytes were needed or not. */
   bytes = 0;
+  /** Called for each part of that, with its offset in the resource. */
+  onSent: ((host: SimHost, offset: number, bytes: number) => void) | undefined;
   readonly #bytesByPiece: number[] = [];
 
   constructor(queue: EventQueue, options: OriginOptions) {
@@ -145,12 +147,14 @@ export class SimOrigin {
         const ended = offset + bytes === length;
         const [done, last] = [ended ? piece : undefined, ended && piece === first + count - 1];
         const sending = piece;
+        const position = geometry.locate(piece).offset + offset;
         inFlight += bytes;
         this.#link.send(flow, {
           bytes,
           sent: () => {
             if (run.isScript) return;
             this.bytes += bytes;
+            this.onSent?.(host, position, bytes);
             this.#bytesByPiece[sending] = (this.#bytesByPiece[sending] ?? 0) + bytes;
           },
           arrived: () => {

@@ -1,5 +1,6 @@
 import { second } from "#sdk/base/time.ts";
 import { MBIT } from "../scenarios.ts";
+import type { Cause } from "./origin-bytes.ts";
 import type { Show, ShowTotals } from "./show.ts";
 
 /** The time that counts. Before it, the viewers connect. */
@@ -18,6 +19,12 @@ export interface ShowResult {
   /** 1 − origin egress ÷ bytes that players loaded: within the span, and since the first viewer joined. */
   readonly offload: number;
   readonly offloadFromStart: number;
+  /** Origin egress by its cause ÷ bytes that players loaded, since the first viewer joined. */
+  readonly originShares: Readonly<Record<Cause, number>>;
+  /** For each viewer that may upload: its uploads ÷ the time that it was there, bytes per second. */
+  readonly uploadRates: readonly number[];
+  /** The mean buffer of the playing viewers, sampled each second. */
+  readonly bufferMs: number;
   /** Time stalled ÷ time watched, since the first viewer joined. */
   readonly stallRatio: number;
   readonly stalls: number;
@@ -41,17 +48,21 @@ const GIVE_UP_MS = 10 * second;
 export function measure(show: Show, span: Span, onSecond: (now: number) => void = () => {}): ShowResult {
   const { world } = show;
   const egress: number[] = [];
+  const buffersMs: number[] = [];
   let [before, sitesBefore] = [show.totals, show.siteBytes];
   while (world.queue.now < span.untilMs) {
     const sent = world.origin.bytes;
     world.run(world.queue.now + second);
     egress.push(world.origin.bytes - sent);
     if (world.queue.now === span.fromMs) [before, sitesBefore] = [show.totals, show.siteBytes];
+    for (const { bufferMs } of show.watching) buffersMs.push(bufferMs);
     onSecond(world.queue.now);
   }
   const all = show.totals;
   const totals = { ...all };
   for (const name of Object.keys(all) as (keyof ShowTotals)[]) totals[name] -= before[name];
+  const originShares = { ...show.originBytes.byCause };
+  for (const cause of Object.keys(originShares) as Cause[]) originShares[cause] /= all.loadedBytes;
   const stayedMs = show.players.map(({ visit }) => Math.min(span.untilMs, visit.leavesAt) - visit.joinsAt);
   const stalled = show.players.filter(({ player }, at) =>
     player.startMs === undefined ? (stayedMs[at] as number) > GIVE_UP_MS : player.totals.stalls > 0,
@@ -67,6 +78,11 @@ export function measure(show: Show, span: Span, onSecond: (now: number) => void 
     ),
     offload: 1 - totals.originBytes / totals.loadedBytes,
     offloadFromStart: 1 - all.originBytes / all.loadedBytes,
+    originShares,
+    uploadRates: show.players.flatMap(({ visit, player }, at) =>
+      visit.viewer.shares ? (player.host.uploadedBytes * second) / (stayedMs[at] as number) : [],
+    ),
+    bufferMs: mean(buffersMs),
     stallRatio: all.stalledMs / (mean(stayedMs) * stayedMs.length),
     stalls: all.stalls,
     stalledShare: stalled.length / show.players.length,

@@ -12,6 +12,7 @@ import { type PlayerOptions, SimPlayer } from "../video/player.ts";
 import { type Ladder, type Playlist, Recording, segmentBytes } from "../video/playlist.ts";
 import { ServicePlaylist } from "../video/service-playlist.ts";
 import { World, type WorldOptions } from "../world.ts";
+import { OriginBytes } from "./origin-bytes.ts";
 import type { Visit } from "./viewers.ts";
 
 export type Programme =
@@ -69,6 +70,7 @@ const RANDOM_SHARE = 0.3;
 export class Show {
   readonly world: World;
   readonly players: { readonly visit: Visit; readonly player: SimPlayer }[] = [];
+  readonly originBytes: OriginBytes;
   readonly #plan: ShowPlan;
   readonly #source: Broadcast | Recording;
 
@@ -86,6 +88,7 @@ export class Show {
       // Chromium gives up ICE after 15 s.
       options: { checked: false, iceMs: 250, iceFailureMs: 15 * second, ...plan.world },
     });
+    this.originBytes = new OriginBytes(this.world);
     const { queue } = this.world;
     this.#source =
       programme.type === "live"
@@ -171,6 +174,7 @@ export class Show {
     const options = { maxBufferMs: MAX_BUFFER_MS, maxRendition, shares, prefetches, ...start };
     const player = new SimPlayer(world.queue, host, this.#playlistOf(visit, host), options);
     this.players.push({ visit, player });
+    this.originBytes.add(player);
     if (!Number.isFinite(visit.leavesAt)) return;
     world.queue.at(visit.leavesAt, () => {
       player.stop();

@@ -2,12 +2,15 @@ import { CONTAINER } from "../audience/event-world.ts";
 import { runWorlds } from "../audience/jobs.ts";
 import type { ShowResult } from "../audience/measure.ts";
 import { offloadBound } from "../audience/offload-bound.ts";
+import { CAUSES, type Cause } from "../audience/origin-bytes.ts";
 import { ratio, scenarioResult } from "../audience/report.ts";
 import { type WorldName, worldOf } from "../audience/worlds.ts";
 import { percentile } from "../tool/percentile.ts";
 import type { Metric, Scenario } from "../tool/scenario.ts";
 
 const UNLIMITED_MBIT = 100_000;
+
+const gigabytesPerHour = (bytesPerSecond: number): number => (3600 * bytesPerSecond) / 1e9;
 
 export const event: Scenario = {
   name: "event",
@@ -77,6 +80,18 @@ function liveMetrics(world: WorldName, { shared, plain }: Record<"shared" | "pla
       value: offloadBound(visits, programme.ladder, span.untilMs),
       meaning: "its fluid bound, from the uplinks and from who can reach whom",
     },
+    ...(Object.keys(CAUSES) as Cause[]).map((cause) => ({
+      name: cause,
+      value: shared.originShares[cause],
+      meaning: `from the origin: ${CAUSES[cause]}`,
+    })),
+    {
+      name: "medianUploadGb",
+      value: gigabytesPerHour(percentile(shared.uploadRates, 0.5)),
+      meaning: "per hour, among the viewers that may upload",
+    },
+    { name: "maxUploadGb", value: gigabytesPerHour(Math.max(...shared.uploadRates)), meaning: "the busiest" },
+    ...both("bufferMs", "mean buffer", (one) => one.bufferMs),
     ...both("topShare", "video loaded in the best rendition, by duration", (one) => one.topShare),
     ...both("kbit", "mean video bit rate", (one) => (1000 * one.meanMbit) / CONTAINER),
     {

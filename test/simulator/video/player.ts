@@ -60,6 +60,8 @@ export class SimPlayer {
   readonly host: SimHost;
   /** The segment that is loaded next. */
   next: number;
+  /** That segment has its hashes. */
+  isListed = false;
   /** From joining to the first frame. */
   startMs: number | undefined;
   readonly #queue: EventQueue;
@@ -77,6 +79,7 @@ export class SimPlayer {
     stalledMs: 0,
   };
   readonly #joinedAt: number;
+  readonly #joinedEnd: number;
   /** The rendition of each segment that it has loaded. */
   readonly renditions: number[] = [];
   #rendition = 0;
@@ -98,6 +101,7 @@ export class SimPlayer {
     this.#history = new SegmentHistory({}, host.bandwidth);
     this.#joinedAt = options.joinedAt ?? queue.now;
     this.next = playlist.first;
+    this.#joinedEnd = (playlist.newest ?? playlist.first) + 1;
     if (options.loadEngine === undefined) this.#startEngine();
     else queue.after(LAZY_START_MS, () => this.#loadEngine());
     this.#loadWhenDue();
@@ -105,6 +109,19 @@ export class SimPlayer {
 
   get hasEnded(): boolean {
     return this.#isStopped || this.next >= this.#playlist.end;
+  }
+
+  get rendition(): number {
+    return this.#rendition;
+  }
+
+  get uploads(): boolean {
+    return this.#options.shares && this.#engine === "running";
+  }
+
+  /** It is loading what its playlist had when it joined, or has no engine yet. */
+  get isJoining(): boolean {
+    return this.next < this.#joinedEnd || this.#engine !== "running";
   }
 
   get downSwitches(): number {
@@ -194,6 +211,7 @@ export class SimPlayer {
     const bytes = segmentBytes(this.#playlist.ladder, segment.rendition);
     const since = this.#queue.now;
     const keep = () => this.#playlist.keep?.(segment);
+    this.isListed = false;
     this.#totals.unlistedBytes += bytes;
     const before = this.host.originBytes;
     const abort = this.host.fetchPlainly(bytes, () => {
@@ -210,6 +228,7 @@ export class SimPlayer {
     const { content } = this.#playlist;
     const lengthBytes = content.geometry.resource(resource).sizeBytes;
     const { segmentMs } = this.#playlist.ladder;
+    this.isListed = true;
     const partMs = segmentMs < second ? segmentMs : undefined;
     const { facts, took } = this.#history.next(
       host.bandwidth.origin,
