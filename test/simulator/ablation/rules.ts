@@ -216,7 +216,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "hd-crowd",
     ],
     "relays-first": [SEGMENT_DEADLINE, "1 + «copies» / 2", "0", "low-latency"],
-    "turns-by-uplink": ["handlers/segments.ts", "number) + «uploadMs»", "0", "evening", "hd-mixed"],
+    "turns-by-uplink": [SEGMENT_DEADLINE, "«passedOnMs(at)» - head", "0", "evening", "hd-mixed"],
     "collision-backoff": ["handlers/segments.ts", "next() * «MAX_BACKOFF_MS»", "0", "evening"],
     "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
     "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "evening", "hd-crowd"],

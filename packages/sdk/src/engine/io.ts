@@ -325,6 +325,8 @@ export interface Deadline {
   readonly reorderMs?: number;
   /** The longest allowed gap between two deliveries to the page. */
   readonly stallMs?: number;
+  /** A range request also includes adjacent pieces that would fall back within this time. Default: 2 s. */
+  readonly coalesceMs?: number;
   /** Set if the origin is the bottleneck. For this long, pieces that are on their way from peers do not fall back. */
   readonly peersFirstMs?: number | undefined;
   /** How long a live segment's blocks may wait for other viewers to announce them. */

@@ -130,15 +130,15 @@ function throttleMs({ transfer }: OpenContent): number {
   return Math.min(MAX_THROTTLE_MS, (transfer.wants.dueCount - FEW_PIECES) * THROTTLE_PER_PIECE_MS);
 }
 
-/** When the next discovery timeout expires. Pieces that wait for new peers are then replanned. */
+/** When the next discovery timeout expires. Pieces that wait for new peers, or for an unchoke, are then replanned. */
 function nextDiscoveryTimeoutAt(state: EngineState, { transfer, origin }: OpenContent): number {
   if (transfer.wants.size === 0 || !origin) return Number.POSITIVE_INFINITY;
   let at = Number.POSITIVE_INFINITY;
   const timeoutAt = announceTimeoutAt(state, transfer.content);
   if (timeoutAt > state.now) at = timeoutAt;
   for (const peer of state.peers.values()) {
-    const until = interestTimeoutAt(peer, transfer.content);
-    if (until > state.now) at = Math.min(at, until);
+    for (const until of [interestTimeoutAt(peer, transfer.content), peer.unchokeBy])
+      if (until > state.now) at = Math.min(at, until);
   }
   return at;
 }

@@ -103,6 +103,7 @@ export function onDisconnected(state: EngineState, id: PeerId, why: string): voi
     state.contents.get(content)?.transfer.availability.changeAll(have, -1);
   for (const { transfer, fetchers } of state.contents.values()) {
     transfer.cancelRequests(id);
+    transfer.expected.withdraw(id);
     if (left) fetchers?.withdraw(id, state.now);
     else fetchers?.lost(id, state.now);
   }

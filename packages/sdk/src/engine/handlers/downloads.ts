@@ -106,7 +106,7 @@ export function onChunk(state: EngineState, peer: Peer, frame: ChunkFrame, wireB
   if (!requested) return strike(state, peer, "sent unrequested chunks");
   state.busyMs += state.now - Math.max(state.chunkAt, requested.at);
   state.chunkAt = state.now;
-  peer.brokePromise = false;
+  peer.promises.delivered();
   // Otherwise further chunks are on their way, so no timer is needed.
   state.refill ||= peer.pipeline.isRunningDry || state.now >= state.plannedAt + state.options.planEveryMs;
   const { content, piece } = requested;
@@ -175,6 +175,9 @@ export function onChoke(state: EngineState, peer: Peer): void {
   peer.pipeline.withdraw();
   for (const { transfer, viewing } of state.contents.values()) {
     transfer.cancelRequests(peer.id);
+    transfer.expected.withdraw(peer.id);
+    // A viewer's interest stands between its segments.
+    if (viewing || transfer.wants.size > 0) peer.unchokeBy = state.now;
     // A viewer leaves out some updates to peers that serve it.
     if (viewing && transfer.wants.size > 0) sendInterest(state, peer, transfer.content);
   }
@@ -183,6 +186,7 @@ export function onChoke(state: EngineState, peer: Peer): void {
 
 export function onUnchoke(state: EngineState, peer: Peer): void {
   peer.choked = false;
+  peer.unchokeBy = Number.POSITIVE_INFINITY;
   state.replan = true;
 }
 

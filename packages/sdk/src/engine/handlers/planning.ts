@@ -202,14 +202,14 @@ function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] 
     const { content, have, suggested, fetching } = remote;
     const serving = !pipeline.snubbed && !peer.choked && peer.handle(content) !== undefined;
     // A peer that chokes us would not forward its pieces. A new one may not have unchoked us yet.
-    const isReliable = !peer.brokePromise && (serving || now < peer.connectedAt + INTEREST_TIMEOUT_MS);
+    const isReliable = peer.mayPromise(now) && (serving || now < peer.connectedAt + INTEREST_TIMEOUT_MS);
     // Its origin requests count only while they make progress.
     const isFetching = isReliable && fetching !== undefined && fetching.at > now - options.backupAfterMs;
     suppliers.push({
       peer: peer.id,
       have,
       serving,
-      responsive: !pipeline.snubbed,
+      responsive: !pipeline.snubbed && !peer.refuses(now),
       isRanked: transfer.geometry.isPrivate || !peer.isBridged(content),
       freeSlots: serving ? pipeline.freeSlots(now) : 0,
       chunkBytes: pipeline.chunkBytes,

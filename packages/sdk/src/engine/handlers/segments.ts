@@ -2,12 +2,13 @@ import { shuffle } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
 import { CAN_EXPECT, CAN_EXPECT_FILES, SEEDS_LIVE } from "../../protocol/capabilities.ts";
 import type { ExpectingFrame } from "../../protocol/frames/expecting.ts";
+import { inRun } from "../../protocol/piece-run.ts";
 import type { Want } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
 import { blockOf, blocksOf } from "../transfer/expected-blocks.ts";
 import type { OriginRun } from "../transfer/origin-plan.ts";
-import { isRush } from "../transfer/segment-deadline.ts";
+import { blockTurnsMs, isRush } from "../transfer/segment-deadline.ts";
 import { audienceOf, isLargeAudience, liveAudienceSize } from "./audience.ts";
 import { isFollower, isSource, SOURCE_MS } from "./sources.ts";
 
@@ -22,6 +23,7 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
   open.lateAt = now + firstByteMs + ((want.end - want.start) * second) / minBytesPerSecond;
   const run = geometry.piecesIn(want.resource, want.start, want.end);
   for (const peer of state.peers.values()) {
+    if (peer.refuses(now)) continue;
     const have = peer.remote(want.content)?.have;
     // The seeder learns of the segment from the manifest service, perhaps a moment after us.
     const isSeeder =
@@ -31,28 +33,17 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
       // A peer whose player loaded the segment itself sent no `fetching`, and may still be announcing its pieces.
       if (
         geometry.isBroadcast &&
-        ((isSeeder && !peer.brokePromise) || (geometry.isPrivate && have?.has(piece)))
+        peer.mayPromise(now) &&
+        (isSeeder || (geometry.isPrivate && have?.has(piece)))
       )
-        expected.heard(blockOf(geometry, piece), peer.id, now);
+        expected.promised(blockOf(geometry, piece), peer.id, now);
     }
   }
   if (geometry.isBroadcast) drawTurns(state, open, { want, blocks: blocksOf(geometry, run) });
   expected.hasNews = true;
 }
 
-/** A viewer fetches as many blocks immediately as its uplink passes on in this share of the time until its fallback. */
-const HEAD_START_SHARE = 1 / 4;
-/** In a large audience, one viewer in this many does not wait for an `expecting` frame. */
-const VIEWERS_PER_FETCHER = 16;
-
-/**
- * Sets when we fetch each block of a live segment from the origin, unless another viewer has by then. The blocks come in random
- * order, each once our uplink could have passed on those before it. So the viewers who request a segment first split it by their
- * uplinks, and one who does not upload waits until its deadline.
- *
- * In a large audience, many request it before an `expecting` frame has reached them. They first wait for a random time that is short for only
- * a few, as in multicast feedback suppression (Nonnenmacher and Biersack 1999).
- */
+/** Sets when we fetch each block of a live segment from the origin, unless another viewer has by then. */
 function drawTurns(
   state: EngineState,
   open: OpenContent,
@@ -62,21 +53,18 @@ function drawTurns(
   const isLarge = liveAudienceSize(state, open) === "large";
   const isSplit = [...peers.values()].some((peer) => mayFetchToo(state, peer));
   if (options.seedsLive || !(isLarge || isSplit)) return;
-  const { firstByteMs, turnsMs = 0 } = want.deadline;
-  const drawWaitMs = () =>
-    isLarge
-      ? turnsMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
-      : Math.min(turnsMs, open.turnBackoffMs ?? 0);
-  const waitsMs = blocks.map(drawWaitMs).sort((a, b) => a - b);
   const bytesPerSecond = uploadAllowed ? Math.min(uplink.bytesPerSecond, options.uploadBytesPerSecond) : 0;
-  const blockMs = isSplit ? ((want.end - want.start) * second) / blocks.length / bytesPerSecond : 0;
+  const uploadMs = isSplit ? ((want.end - want.start) * second) / bytesPerSecond : 0;
+  const backoffMs = open.turnBackoffMs ?? 0;
+  const turnsMs = blockTurnsMs(
+    want.deadline,
+    { blocks: blocks.length, uploadMs, isLarge, backoffMs },
+    random,
+  );
   const { expected, origin } = open.transfer;
-  for (const [index, block] of shuffle(blocks, random).entries()) {
-    // An origin that ignores ranges sends all blocks at the first turn.
-    const at = origin.ignoresRanges ? 0 : index;
-    const uploadMs = Math.max(0, (at + 1) * blockMs - HEAD_START_SHARE * Math.max(0, firstByteMs));
-    expected.setTurn(block, now + (waitsMs[at] as number) + uploadMs);
-  }
+  // An origin that ignores ranges sends all blocks at the first turn.
+  for (const [at, block] of shuffle(blocks, random).entries())
+    expected.setTurn(block, now + (turnsMs[origin.ignoresRanges ? 0 : at] as number));
 }
 
 /** Several times what a `fetching` frame takes to reach a peer. */
@@ -95,7 +83,7 @@ export function onOriginCancelled(state: EngineState, open: OpenContent): void {
 function mayFetchToo(state: EngineState, peer: Peer): boolean {
   const { now } = state;
   const playsAlong = now < peer.playedAt + SOURCE_MS || isSource(peer, now) || isFollower(state, peer);
-  return playsAlong && !peer.choked && !peer.brokePromise;
+  return playsAlong && !peer.choked && peer.mayPromise(now);
 }
 
 /** A peer has a new piece. If we are after that segment too, the peer is a source, and the rest of the block will follow. */
@@ -109,8 +97,7 @@ export function onSegmentPiece(
   if (transfer.pieces.have.has(piece)) peer.playedAt = state.now;
   if (!geometry.has(piece) || !wants.coversOrPrefetches(piece)) return;
   peer.sourceAt = state.now;
-  peer.brokePromise = false;
-  expected.heard(blockOf(geometry, piece), peer.id, state.now);
+  if (peer.mayPromise(state.now)) expected.progressed(blockOf(geometry, piece), peer.id, state.now);
 }
 
 /** A shorter wait says nothing about the peers: their own origin request may not have been answered yet. */
@@ -122,11 +109,14 @@ export function onSegmentFallback(state: EngineState, open: OpenContent, run: Or
   const { content, geometry, wants, availability, expected } = open.transfer;
   const { resource, first, takenOver } = run;
   for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
-  const hasWaited = wants.ofResource(resource).some(({ since }) => now >= since + MIN_PROMISE_MS);
-  if (isRush(audienceOf(state, open)) || !hasWaited || availability.of(first) > 0) return;
+  const waited = wants.ofResource(resource).find(({ since }) => now >= since + MIN_PROMISE_MS);
+  if (!waited || availability.of(first) > 0 || isRush(audienceOf(state, open))) return;
   const promisedBy = expected.promisedBy(blockOf(geometry, first));
-  for (const peer of peers.values())
-    peer.brokePromise ||= promisedBy?.has(peer.id) || (takenOver && peer.wants(content, first));
+  for (const peer of peers.values()) {
+    const isFetching = peer.remote(content)?.fetching?.runs.some((one) => inRun(one, first));
+    const hasPromised = promisedBy?.has(peer.id) || isFetching || (takenOver && peer.wants(content, first));
+    if (hasPromised && peer.mayPromise(now)) peer.promises.broke(waited.since, now);
+  }
 }
 
 function hasLateSegment({ transfer, lateAt }: OpenContent, now: number): boolean {
@@ -169,7 +159,7 @@ export function startupEndsAt(state: EngineState): number | undefined {
 
 export function onExpecting(state: EngineState, peer: Peer, { handle, piece }: ExpectingFrame): void {
   const open = state.contents.get(peer.byHandle(handle).content);
-  if (!peer.brokePromise) open?.transfer.expected.heard(piece, peer.id, state.now);
+  if (peer.mayPromise(state.now)) open?.transfer.expected.promised(piece, peer.id, state.now);
 }
 
 /** Tells the neighbours, once, of each block that is on its way to us. */

@@ -9,8 +9,9 @@ export const WANTED_SOURCES = 4;
 /** A peer stays a source for this long after it had a segment before us, or was connected as one. */
 export const SOURCE_MS = 12 * second;
 
-export function isSource({ sourceAt, pipeline }: Peer, now: number): boolean {
-  return sourceAt !== undefined && now < sourceAt + SOURCE_MS && !pipeline.snubbed;
+export function isSource(peer: Peer, now: number): boolean {
+  const { sourceAt, pipeline } = peer;
+  return sourceAt !== undefined && now < sourceAt + SOURCE_MS && !pipeline.snubbed && !peer.refuses(now);
 }
 
 /** True for a peer that has downloaded from us lately, or that keeps us as a source. */

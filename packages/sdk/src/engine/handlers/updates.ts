@@ -1,5 +1,6 @@
 import { violation } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
+import { second } from "../../base/time.ts";
 import type { FetchingFrame } from "../../protocol/frames/fetching.ts";
 import type { HaveFrame } from "../../protocol/frames/have.ts";
 import type { InterestedFrame } from "../../protocol/frames/interested.ts";
@@ -130,12 +131,17 @@ function creditRelay(state: EngineState, peer: Peer, content: ContentId, piece: 
   if (giver && transfer?.geometry.has(piece)) giver.forwardedBytes += transfer.geometry.locate(piece).length;
 }
 
+/** A peer that has a slot for us unchokes us within this time. */
+const UNCHOKE_MS = 1 * second;
+
 export function sendInterest(state: EngineState, peer: Peer, content: ContentId): void {
   const handle = peer.handle(content);
   const open = state.contents.get(content);
   if (handle === undefined || !open) return;
   const interest = open.transfer.wants.interest(MAX_INTEREST_RUNS / 2);
   peer.sentInterest ||= interest.runs.length > 0;
+  if (peer.choked && interest.runs.length > 0)
+    peer.unchokeBy = Math.min(peer.unchokeBy, state.now + UNCHOKE_MS);
   send(state, peer.id, { type: "interested", handle, request: 0, ...interest });
 }
 
@@ -173,7 +179,10 @@ export function sendFetching(state: EngineState, peer: Peer, open: OpenContent):
 
 export function onFetching(state: EngineState, peer: Peer, { handle, runs }: FetchingFrame): void {
   const remote = peer.byHandle(handle);
-  remote.fetching = { runs, at: state.now };
+  const before = remote.fetching;
+  // Repeating the frame is no progress.
+  const isRepeated = before && runs.every(({ first }) => before.runs.some((run) => inRun(run, first)));
+  remote.fetching = { runs, at: isRepeated ? before.at : state.now };
   replanAfterUpdate(state, state.contents.get(remote.content));
 }
 

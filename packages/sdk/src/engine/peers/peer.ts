@@ -9,6 +9,7 @@ import { MAX_LIVE_PIECES } from "../../protocol/limits.ts";
 import { inMergedRuns, mergedRuns, type PieceRun } from "../../protocol/piece-run.ts";
 import type { EngineOptions } from "../options.ts";
 import type { Bridge } from "./bridge.ts";
+import { PromiseRecord } from "./promise-record.ts";
 import { RequestPipeline } from "./request-pipeline.ts";
 import type { UplinkMark } from "./uplink.ts";
 import { UploadQueue } from "./upload-queue.ts";
@@ -49,6 +50,8 @@ export class Peer {
 
   /** The peer chokes us. */
   choked = true;
+  /** While it does: the time until which it may still be responding to our interest. */
+  unchokeBy = Number.POSITIVE_INFINITY;
   /** We choke the peer. */
   choking = true;
   /** When we first unchoked the peer; undefined if never. */
@@ -64,8 +67,7 @@ export class Peer {
   /** When it last got a piece of a video segment after us. */
   playedAt = Number.NEGATIVE_INFINITY;
 
-  /** We waited for a segment that it had promised, and nothing came. Its promises do not count until it has a piece for us. */
-  brokePromise = false;
+  readonly promises = new PromiseRecord();
 
   /** We have sent the peer a non-empty interest. */
   sentInterest = false;
@@ -103,6 +105,16 @@ export class Peer {
    */
   get nonReciprocating(): boolean {
     return this.choked && this.sentInterest && this.pipeline.meter.total === 0;
+  }
+
+  /** It chokes us although it knows that we are interested, so nothing waits for it. */
+  refuses(now: number): boolean {
+    return this.choked && now >= this.unchokeBy;
+  }
+
+  /** It is worth waiting for what it says that it is getting. */
+  mayPromise(now: number): boolean {
+    return !this.refuses(now) && this.promises.isTrusted(now);
   }
 
   /** The peer only prefetches, so it gets the upload capacity that others leave. */

@@ -91,6 +91,7 @@ export interface DueWindow {
   readonly since: number;
   /** See `Deadline`. */
   readonly peersFirstMs?: number | undefined;
+  readonly coalesceMs?: number | undefined;
   /** `prefetch`: not requested by the page yet, and never fetched from the origin. */
   readonly kind: "file" | "playing" | "prefetch";
   /** Set for a file that the origin compresses; see compressed-origin.ts. */
@@ -147,6 +148,7 @@ export function duePieces(
       stallMs,
       hasFixedStart,
       peersFirstMs,
+      coalesceMs,
     } = want.deadline;
     const end = readAheadEnd(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
@@ -168,6 +170,7 @@ export function duePieces(
       since,
       kind,
       peersFirstMs,
+      coalesceMs,
       ...(stream && { stream }),
     };
     // Pieces from the front save nothing once the stream starts.

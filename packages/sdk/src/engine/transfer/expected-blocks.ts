@@ -29,7 +29,7 @@ export function blocksOf(geometry: Geometry, { first, count }: PieceRun): number
 interface Expectation {
   /** The last sign that the block is spreading. */
   at: number;
-  /** We began to fetch it from the origin before we heard of it, so what others say may be our own word. */
+  /** We began to fetch it from the origin before we heard of it, so what others say may echo our own frame. */
   readonly isOurs: boolean;
   /** The neighbours that gave such a sign. */
   readonly from: Set<PeerId>;
@@ -39,12 +39,12 @@ interface Expectation {
 
 /** Those of all tracks that twelve neighbours load within a few seconds. */
 const MAX_EXPECTED = 256;
-/** A block is remembered beyond its timeout, so that late word of it is not passed on again. */
+/** A block is remembered beyond its timeout, so that a late frame about it is not passed on again. */
 const FORGET_TIMEOUTS = 3;
 
 /**
  * The blocks of video segments that are on their way through the swarm, by their first piece. One viewer fetches a block from
- * the origin. Word of that travels much faster than the block, and keeps the others from fetching it.
+ * the origin. Its `expecting` frame travels much faster than the block, and keeps the others from fetching it.
  */
 export class ExpectedBlocks {
   readonly #timeoutMs: number;
@@ -58,16 +58,28 @@ export class ExpectedBlocks {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** A neighbour expects the block, or got a piece of it. */
-  heard(block: number, from: PeerId, now: number): void {
+  /** A neighbour expects the block. Saying so again does not prolong the wait. */
+  promised(block: number, from: PeerId, now: number): void {
+    if (!this.#blocks.get(block)?.from.has(from)) this.progressed(block, from, now);
+  }
+
+  /** A neighbour got a piece of the block. */
+  progressed(block: number, from: PeerId, now: number): void {
     const known = this.#blocks.get(block) ?? this.#add(block, false);
     known.at = now;
     known.from.add(from);
   }
 
-  /** Undefined without word of the block. */
+  /** The neighbour has left or choked us. What only it had promised is no longer expected. */
+  withdraw(peer: PeerId): void {
+    for (const [block, { from, isOurs }] of this.#blocks)
+      if (from.delete(peer) && from.size === 0 && !isOurs) this.#blocks.delete(block);
+  }
+
+  /** Undefined if the block is not expected from others. */
   promisedBy(block: number): ReadonlySet<PeerId> | undefined {
-    return this.#blocks.get(block)?.from;
+    const known = this.#blocks.get(block);
+    return known?.isOurs ? undefined : known?.from;
   }
 
   /** We request the block from the origin. */
@@ -75,7 +87,7 @@ export class ExpectedBlocks {
     if (!this.#blocks.has(block)) this.#add(block, true).at = now;
   }
 
-  /** Until this time the block is left to other viewers, even without word of it. */
+  /** Until this time the block is left to other viewers, even if none has promised it. */
   setTurn(block: number, at: number): void {
     dropOldest(this.#turns.set(block, at), MAX_EXPECTED);
   }

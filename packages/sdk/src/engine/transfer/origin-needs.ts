@@ -39,7 +39,7 @@ export interface OriginNeeds {
  */
 type Need = "immediate" | "queued" | "coalesced";
 
-/** A range request also includes adjacent pieces that would fall back within this time. */
+/** The default of `Deadline.coalesceMs`. */
 export const COALESCE_MS = 2 * second;
 /** The maximum lead, however slow the origin is. */
 export const MAX_LEAD_MS = 1 * second;
@@ -164,7 +164,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     } else {
       if (
         (late || one.window.isMeasured) &&
-        soon &&
+        requestAt <= now + (one.window.coalesceMs ?? COALESCE_MS) &&
         now >= sparedUntil &&
         source !== "undiscovered" &&
         source !== "downloading"

@@ -62,7 +62,7 @@ export interface Supplier {
   readonly have: Bitfield;
   /** We can request from it: it has unchoked us, and is not snubbed. */
   readonly serving: boolean;
-  /** It is not snubbed, so it may serve us now or later. */
+  /** It is not snubbed and has not refused us, so it may serve us now or soon. */
   readonly responsive: boolean;
   /** False if it takes no part in our origin assignment: we rank by a manifest's piece numbers, and it has others. */
   readonly isRanked: boolean;
@@ -178,7 +178,7 @@ export class PieceSources {
 
   #isOnPeer(piece: number): boolean {
     if (this.#transfer.availability.of(piece) === 0) return false;
-    // Availability includes snubbed peers, so check each peer only if any is snubbed.
+    // Availability includes unresponsive peers, so check each peer only if there are any.
     if (this.#responsive.length === this.#context.suppliers.length) return true;
     return this.#responsive.some(({ have }) => have.has(piece));
   }

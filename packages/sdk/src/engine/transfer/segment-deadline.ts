@@ -1,3 +1,4 @@
+import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
 import type { Deadline } from "../io.ts";
 import type { SegmentFacts } from "./segment-facts.ts";
@@ -47,6 +48,7 @@ export function segmentDeadline(segment: SegmentFacts, audience: Audience): Dead
     // A stream that is played while it loads is needed in order.
     reorderMs: bytes < lengthBytes ? 0 : MAX_WAIT_MS,
     stallMs: STALL_MS,
+    ...(segment.live && { coalesceMs: LIVE_COALESCE_MS }),
     peersFirstMs,
     turnsMs: Math.min(MAX_TURNS_MS, Math.max(0, beyond.large ?? beyond.small ?? firstByteMs) / 2),
   };
@@ -83,6 +85,8 @@ const SHORT_BUFFER_MARGIN = 2.5;
 const SHORT_BUFFER_MS = 4.5 * second;
 /** The engine sends the origin request earlier by the origin's response time, up to this. */
 const ORIGIN_LEAD_MS = 1 * second;
+/** A range takes along only what is about to fall back too. The other blocks of a live segment are left to other viewers. */
+const LIVE_COALESCE_MS = second / 4;
 const UNMEASURED_BYTES_PER_SECOND = 1_000_000;
 
 /** A live stream with short segments never has more than its target. */
@@ -102,6 +106,48 @@ const MAX_TURNS_MS = 1 * second;
  */
 export function isRush({ size, watchedMs }: Audience): boolean {
   return size === "large" && watchedMs < RUSH_MS;
+}
+
+// The blocks of a live segment
+
+/** A block is uploaded about this often before other viewers relay it. */
+const UPLOADS_PER_BLOCK = 2;
+/** A viewer fetches as many blocks immediately as its uplink passes on in this share of the time until its fallback. */
+const HEAD_START_SHARE = 0.15;
+/** In a large audience, one viewer in this many does not wait for an `expecting` frame. */
+const VIEWERS_PER_FETCHER = 16;
+
+interface TurnFacts {
+  readonly blocks: number;
+  /** How long this viewer needs to upload the segment once; 0 if no peer would share the work. */
+  readonly uploadMs: number;
+  readonly isLarge: boolean;
+  /** The random delay of a viewer in a small audience who has started the same download as a peer. */
+  readonly backoffMs: number;
+}
+
+/**
+ * When a viewer fetches its first, second and further block from the origin, unless another has promised it by then. Each turn comes
+ * once its uplink could have passed on the blocks before it. So viewers split a segment by their uplinks, and one who does not upload
+ * waits until its deadline.
+ *
+ * In a large audience, many request a segment before an `expecting` frame has reached them. They first wait for a random time that is
+ * short for only a few, as in multicast feedback suppression (Nonnenmacher and Biersack 1999).
+ */
+export function blockTurnsMs(
+  { firstByteMs, turnsMs = 0 }: Deadline,
+  { blocks, uploadMs, isLarge, backoffMs }: TurnFacts,
+  random: Random,
+): number[] {
+  const drawWaitMs = () =>
+    isLarge
+      ? turnsMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
+      : Math.min(turnsMs, backoffMs);
+  const headStartMs = HEAD_START_SHARE * Math.max(0, firstByteMs);
+  const passedOnMs = (at: number) => ((1 + UPLOADS_PER_BLOCK * at) * uploadMs) / blocks;
+  return Array.from({ length: blocks }, drawWaitMs)
+    .sort((a, b) => a - b)
+    .map((waitMs, at) => waitMs + Math.max(0, passedOnMs(at) - headStartMs));
 }
 
 // A full origin

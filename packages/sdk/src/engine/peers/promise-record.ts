@@ -1,0 +1,31 @@
+import { minute, second } from "../../base/time.ts";
+
+const FIRST_DISTRUST_MS = 16 * second;
+const MAX_DISTRUST_MS = 10 * minute;
+
+/**
+ * Whether a peer's promises of segments count. Anybody can promise, so only a delivered chunk clears the record. The distrust also
+ * ends by itself: a viewer who never waits for a peer that gets each segment after it would never get that chunk.
+ */
+export class PromiseRecord {
+  /** In a row. */
+  #broken = 0;
+  #brokenAt = Number.NEGATIVE_INFINITY;
+
+  /** One broken promise may have been a moment of bad Wi-Fi. Each further one doubles the distrust. */
+  isTrusted(now: number): boolean {
+    if (this.#broken < 2) return true;
+    return now >= this.#brokenAt + Math.min(MAX_DISTRUST_MS, FIRST_DISTRUST_MS * 2 ** (this.#broken - 2));
+  }
+
+  /** We have waited in vain for a segment that was requested at `since`. Each segment counts once. */
+  broke(since: number, now: number): void {
+    if (this.#brokenAt > since) return;
+    this.#broken++;
+    this.#brokenAt = now;
+  }
+
+  delivered(): void {
+    this.#broken = 0;
+  }
+}
