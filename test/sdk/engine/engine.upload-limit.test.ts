@@ -76,3 +76,20 @@ test("a peer that keeps us choked gives its slot to one that serves us", () => {
   stage.wait(2000);
   assert.equal(sent(stage.effects, "unchoke", D).length, 1);
 });
+
+test("the page can lower the upload rate for a while, but not raise it above the option", () => {
+  /** How long the second of two chunks waits after these limits, to the next 50 ms. */
+  const gapMs = (...limits: { bytesPerSecond?: number }[]) => {
+    const stage = new Stage({ uploadBytesPerSecond: 4 * CHUNK });
+    stage.add(CONTENT, ALL);
+    stage.meet(A, { wants: true });
+    for (const limit of limits) stage.input({ type: "upload-allowed", allowed: true, ...limit });
+    for (const piece of [0, 1]) stage.receives(A, requestFor(piece + 1, piece));
+    let waitedMs = 0;
+    for (; of(stage.effects, "read").length < 2 && waitedMs < 5000; waitedMs += 50) stage.wait(50);
+    return waitedMs;
+  };
+  assert.equal(gapMs({ bytesPerSecond: CHUNK }), 1000);
+  assert.equal(gapMs({ bytesPerSecond: CHUNK }, {}), 250);
+  assert.equal(gapMs({ bytesPerSecond: 100 * CHUNK }), 250);
+});

@@ -26,7 +26,7 @@ import { discoveryState } from "./handlers/planning.ts";
 import { onIntroduced, onOffered, onSignal } from "./handlers/signaling.ts";
 import { onSiteGroup } from "./handlers/site-group.ts";
 import { allowPeers, onCandidates, onTracker } from "./handlers/tracker.ts";
-import { allowUploads, onRead, setCongested } from "./handlers/uploads.ts";
+import { allowUploads, limitUploads, onRead, setCongested } from "./handlers/uploads.ts";
 import { onPlaying } from "./handlers/video.ts";
 import type { Effect, Input } from "./io.ts";
 import { runDueWork } from "./schedule.ts";
@@ -99,6 +99,7 @@ export class Engine {
       case "background":
         return onPrefetch(state, input);
       case "upload-allowed":
+        limitUploads(state, input.bytesPerSecond);
         return allowUploads(state, input.allowed);
       case "peers-allowed":
         return allowPeers(state, input.allowed);

@@ -61,7 +61,8 @@ export type Input =
     }
   /** Files of the next page, to fetch with peers' spare capacity while nothing else is missing. Replaces the previous list. */
   | { readonly type: "background"; readonly content: ContentId; readonly runs: readonly PieceRun[] }
-  | { readonly type: "upload-allowed"; readonly allowed: boolean }
+  /** `bytesPerSecond` lowers the option `uploadBytesPerSecond` until the next such input. */
+  | { readonly type: "upload-allowed"; readonly allowed: boolean; readonly bytesPerSecond?: number }
   /** While peers are not allowed, the engine still announces, but dials nobody and waits for nobody. */
   | { readonly type: "peers-allowed"; readonly allowed: boolean }
 

@@ -96,6 +96,8 @@ export interface EngineState {
   /** What the page allows, and whether we do upload. */
   mayUpload: boolean;
   uploadAllowed: boolean;
+  /** The option `uploadBytesPerSecond`, or the page's lower limit. */
+  uploadBytesPerSecond: number;
   /** We play a video over a link that has no capacity to spare. */
   isLinkSlow: boolean;
   peersAllowed: boolean;
@@ -265,6 +267,7 @@ export function initialState(parts: EngineParts): EngineState {
     bucket,
     mayUpload: true,
     uploadAllowed: true,
+    uploadBytesPerSecond: options.uploadBytesPerSecond,
     isLinkSlow: false,
     peersAllowed: true,
     siteGroup: {},

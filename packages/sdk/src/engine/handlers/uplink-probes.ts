@@ -44,7 +44,7 @@ function isOnlyReceiver({ peers, contents, now }: EngineState, peer: Peer): bool
 }
 
 export function onPong(state: EngineState, peer: Peer, request: number): void {
-  const { now, uplink, bucket, options } = state;
+  const { now, uplink, bucket } = state;
   const { probe } = peer;
   if (request !== probe?.request) return;
   const roundTripMs = now - probe.at;
@@ -56,6 +56,6 @@ export function onPong(state: EngineState, peer: Peer, request: number): void {
   );
   const queueMs = roundTripMs - peer.baseRoundTripMs - toleratedMs;
   uplink.delayed(probe, Math.max(0, queueMs - (isOnlyReceiver(state, peer) ? RECEIVER_QUEUE_MS : 0)), now);
-  bucket.limit(Math.min(options.uploadBytesPerSecond, uplink.allowance), now);
+  bucket.limit(Math.min(state.uploadBytesPerSecond, uplink.allowance), now);
   state.serveAt = 0;
 }

@@ -83,7 +83,7 @@ export function serveUploads(state: EngineState): number {
     const waitMs = freeRider ? freeRiderWaitMs(state) : bucket.waitMs(bytes, now);
     // Timers cannot wait for less, and a full bucket would lose tokens meanwhile. The next upload pays off the debt.
     if (waitMs >= TIMER_MS) {
-      if (!freeRider && uplink.allowance < options.uploadBytesPerSecond) uplink.limited(now + waitMs);
+      if (!freeRider && uplink.allowance < state.uploadBytesPerSecond) uplink.limited(now + waitMs);
       const at = Math.floor(now + waitMs);
       // A contributor's request must not inherit a free rider's longer wait.
       if (!freeRider) state.serveAt = at;
@@ -216,6 +216,12 @@ function receivesAllHaves({ contents, options }: EngineState, content: ContentId
 export function setCongested({ peers }: EngineState, id: PeerId, isCongested: boolean): void {
   const peer = peers.get(id);
   if (peer) peer.congested = isCongested;
+}
+
+export function limitUploads(state: EngineState, bytesPerSecond = Number.POSITIVE_INFINITY): void {
+  state.uploadBytesPerSecond = Math.min(state.options.uploadBytesPerSecond, bytesPerSecond);
+  state.bucket.limit(Math.min(state.uploadBytesPerSecond, state.uplink.allowance), state.now);
+  state.serveAt = 0;
 }
 
 /** Uploads were enabled or disabled. Peers are sent our pieces, or are choked. */
