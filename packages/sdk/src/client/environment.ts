@@ -15,6 +15,7 @@ import type { CreatePeer } from "../platform/webrtc/peer-connection.ts";
 import { peerFactory } from "../platform/webrtc/transport.ts";
 import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/bandwidth-history.ts";
 import type { LoadWorkerScript, OpenQuality } from "./bundle.ts";
+import { watchStrain } from "./cpu/watch-strain.ts";
 import type { OpenStore } from "./engine-worker/messages.ts";
 import { type StartedWorker, startWorker } from "./engine-worker/start-worker.ts";
 import type { LoadExtension } from "./extension.ts";
@@ -60,6 +61,8 @@ export interface Environment {
   /** Starts the engine's worker, by the option `engineWorker` or by default. Undefined: the engine runs in the page. */
   worker?(url: string | undefined): StartedWorker | undefined;
   readonly quality?: OpenQuality | undefined;
+  /** Undefined: the CPU never limits sharing. */
+  readonly watchStrain?: typeof watchStrain | undefined;
   conditions(policy: ConditionPolicy): Conditions;
   /** The page's own ICE servers, and those that the signaling server named last. */
   iceServers?(own: readonly RTCIceServer[]): () => RTCIceServer[];
@@ -97,6 +100,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     segmentIndex: openSegmentIndex(),
     canReadHttpCache,
     worker: (url) => (url ? startWorker(url) : undefined),
+    watchStrain,
     conditions: (policy) => browserConditions(policy),
     iceServers: (own) => ice.after(own),
     hasher: webCryptoSha256,

@@ -1,7 +1,6 @@
 import type { Emitter } from "../base/emitter.ts";
 import type { RivuletError } from "../base/errors.ts";
 import type { PeerId } from "../base/ids.ts";
-import type { Conditions } from "../platform/conditions.ts";
 import type { Discovery } from "../platform/tracker/discovery.ts";
 import type { CreateEngine } from "../runtime/running-engine.ts";
 import type { Logins } from "./admission/logins.ts";
@@ -14,6 +13,7 @@ import type { ManifestSources } from "./manifest/manifest-sources.ts";
 import type { Wishes } from "./next-page/wishes.ts";
 import type { CheckedOptions } from "./options.ts";
 import type { PageStorage } from "./page-storage.ts";
+import type { PageConditions } from "./policy/page-conditions.ts";
 import type { Policy } from "./policy/sharing.ts";
 import type { UploadSwitch } from "./policy/upload-switch.ts";
 import type { QualityLog } from "./quality/quality-log.ts";
@@ -45,7 +45,7 @@ export interface PageParts {
 
 /** What there is of a session before its manifest is fetched. */
 export interface SessionContext extends PageParts {
-  readonly conditions: Conditions;
+  readonly conditions: PageConditions;
   readonly peer: PeerId;
   readonly offer: ServiceOffer;
   readonly discovery: Discovery;

@@ -7,6 +7,7 @@ import type { IpfsAccess } from "./extension.ts";
 import { ManifestSources } from "./manifest/manifest-sources.ts";
 import { type Hooks, provided } from "./plugin.ts";
 import { PluginHost } from "./plugin-host.ts";
+import { PageConditions } from "./policy/page-conditions.ts";
 import { ServiceOffer } from "./segments/service-offer.ts";
 import { Session } from "./session.ts";
 import type { PageParts, SessionContext } from "./session-parts.ts";
@@ -29,7 +30,7 @@ export async function startSession(
 ): Promise<Session> {
   const { options, environment } = parts;
   const hasher = environment.hasher();
-  const conditions = environment.conditions(options);
+  const conditions = new PageConditions(environment.conditions(options));
   const hooks: Hooks[] = [];
   // Before anything is fetched: this throws in a browser without WebRTC.
   const transport = environment.transport({

@@ -1,6 +1,7 @@
 // The plugins of every core. A cached core of 0.4.0 recognizes by these names which of them it has already.
 
 export { admission } from "../client/admission/plugin.ts";
+export { cpu } from "../client/cpu/plugin.ts";
 export { debug } from "../client/debug/plugin.ts";
 export { policy } from "../client/policy/plugin.ts";
 export { nat } from "../client/reachability/nat-plugin.ts";

@@ -47,7 +47,7 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
   },
   "visitor-policy": {
     label: "Vorgabe des Besuchers",
-    why: "Einwilligung, Datenschutzsignal oder Verbindung des Besuchers schlossen Peers aus.",
+    why: "Einwilligung, Datenschutzsignal, Verbindung oder CPU-Last des Besuchers schlossen Peers aus.",
     advice: "rivulet.sharing.because nennt die Einschränkung.",
   },
   "site-policy": {

@@ -14,6 +14,7 @@ test("the privacy page lists every policy that can restrict sharing", () => {
     saveData: true,
     metered: true,
     battery: true,
+    cpu: true,
     upload: true,
     uploadSlots: true,
     maxUploadBytes: true,

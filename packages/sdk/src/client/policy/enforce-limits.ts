@@ -1,4 +1,5 @@
 import type { RunningEngine } from "../../runtime/running-engine.ts";
+import { SLOW_UPLOAD_BYTES_PER_SECOND } from "../cpu/governor.ts";
 import type { SessionParts } from "../session-parts.ts";
 
 /**
@@ -12,10 +13,14 @@ export function enforceLimits(
   const { upload, conditions, policy, discovery } = parts;
   let siteUploaded = !policy.uploadLimit;
   const enforce = () => {
-    const { sharingLimit } = conditions;
+    const { sharingLimit, cpuLimit } = conditions;
     const uploads = !policy.uploadLimit;
     const mayHavePeers = sharingLimit !== "no-peers";
-    input({ type: "upload-allowed", allowed: sharingLimit === "none" && upload.isOn && uploads });
+    input({
+      type: "upload-allowed",
+      allowed: sharingLimit === "none" && upload.isOn && uploads,
+      ...(cpuLimit === "slow-uploads" && { bytesPerSecond: SLOW_UPLOAD_BYTES_PER_SECOND }),
+    });
     // Discovery ends first, or the engine would dial new peers when its own are gone.
     discovery.allow(mayHavePeers);
     if (!policy.connects) input({ type: "peers-allowed", allowed: false });

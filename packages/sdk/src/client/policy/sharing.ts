@@ -1,9 +1,10 @@
 import type { ContentId } from "../../base/ids.ts";
-import type { ConditionPolicy, Conditions } from "../../platform/conditions.ts";
+import type { ConditionPolicy } from "../../platform/conditions.ts";
 import { MAX_CHUNK_BYTES } from "../../protocol/limits.ts";
 import type { VisitGroup } from "../../protocol/signaling/report.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Account } from "../stats/account.ts";
+import type { PageConditions } from "./page-conditions.ts";
 import type { UploadSwitch } from "./upload-switch.ts";
 
 /** Whether a page currently exchanges data with peers, and what limits that. */
@@ -12,7 +13,7 @@ export interface Sharing {
   readonly downloads: boolean;
   /** Whether it uploads to peers. */
   readonly uploads: boolean;
-  /** The options and policies that switch something off. Empty while nothing runs; `state` and `error` then say why. */
+  /** The options and policies that limit either. Empty while nothing runs; `state` and `error` then say why. */
   readonly because: readonly SharingPolicy[];
 }
 
@@ -20,6 +21,7 @@ export interface Sharing {
 export type SharingPolicy =
   | keyof ConditionPolicy
   | "consent"
+  | "cpu"
   | "upload"
   | "uploadSlots"
   | "maxUploadBytes"
@@ -53,7 +55,7 @@ export interface Policy {
 }
 
 interface SharingParts {
-  readonly conditions: Conditions;
+  readonly conditions: PageConditions;
   readonly options: CheckedOptions;
   readonly upload: UploadSwitch;
   readonly account: Account;
@@ -66,7 +68,9 @@ export function sharingOf(parts: SharingParts): Sharing {
   const limit = policy.limit ?? policy.uploadLimit;
   if (limit) because.push(limit);
   const downloads = conditions.sharingLimit !== "no-peers" && policy.connects;
-  return { downloads, uploads: because.length === 0, because };
+  const uploads = because.length === 0;
+  if (conditions.cpuLimit === "slow-uploads") because.push("cpu");
+  return { downloads, uploads, because };
 }
 
 /** Whether the page uploads, or will once its audience has reached `minViewers`. */
@@ -76,6 +80,7 @@ export function maySeed(parts: SharingParts): boolean {
 
 function ownLimits({ conditions, options, upload, account }: SharingParts): SharingPolicy[] {
   const because: SharingPolicy[] = [...conditions.because];
+  if (conditions.cpuLimit === "no-uploads" || conditions.cpuLimit === "no-peers") because.push("cpu");
   if (!upload.isOn) because.push("upload");
   if (options.uploadSlots === 0) because.push("uploadSlots");
   const { uploadedBytes = 0 } = account.totals;

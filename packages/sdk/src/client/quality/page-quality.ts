@@ -64,6 +64,8 @@ export function readerFor(
  * figure goes to one reader: that which was given the element, or else the oldest.
  */
 export class PageQuality {
+  /** Each is called with every element that plays, at least once a second. */
+  readonly watchers = new Set<(media: HTMLMediaElement) => void>();
   readonly #measured = new WeakMap<HTMLMediaElement, MeasuredMedia>();
   readonly #owners = new WeakMap<HTMLMediaElement, Account>();
   readonly #running = new Set<MeasuredMedia>();
@@ -134,7 +136,10 @@ export class PageQuality {
         isHidden: () => this.#isHidden,
         sizeOf: (url) => this.#accountOf(media)?.sizeOf(url),
         count: (period) => this.#count(period, media),
-        onUpdate: (isRunning) => this.#onUpdate(measured, isRunning),
+        onUpdate: (isRunning) => {
+          this.#onUpdate(measured, isRunning);
+          if (isRunning) for (const watcher of this.watchers) watcher(media);
+        },
       });
     this.#measured.set(media, measured);
     return measured;

@@ -1,5 +1,6 @@
 import { fromPlain, type PlainError, RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
+import { watchStrain } from "../../client/cpu/watch-strain.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import { type CallerInit, lengthOf } from "../../client/http.ts";
 import { UrlMap } from "../../client/manifest/url-map.ts";
@@ -98,7 +99,9 @@ export class FollowerTab implements Tab {
     const sendQuality = () => this.#sendQuality();
     const timer = parts.takeQuality && setInterval(sendQuality, QUALITY_EVERY_MS);
     const unwatch = watchPageEnd({ onEnd: () => undefined, onHidden: sendQuality });
+    const unwatchStrain = watchStrain();
     this.#stopQuality = () => {
+      unwatchStrain();
       clearInterval(timer);
       unwatch();
     };

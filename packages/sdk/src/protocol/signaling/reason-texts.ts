@@ -55,7 +55,7 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
   },
   "visitor-policy": {
     label: "Visitor's policy",
-    why: "The visitor's consent, privacy signal or connection ruled out peers.",
+    why: "The visitor's consent, privacy signal, connection or CPU load ruled out peers.",
     advice: "rivulet.sharing.because names the restriction.",
   },
   "site-policy": {
