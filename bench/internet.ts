@@ -11,12 +11,13 @@ import { pageRound } from "./support/internet/page-round.ts";
 import { unmetRequirement } from "./support/internet/requirements.ts";
 import { InternetStage, type Measurements } from "./support/internet/stage.ts";
 import { liveRound, vodRound } from "./support/internet/video-rounds.ts";
+import { weakRound } from "./support/internet/weak-round.ts";
 import { enterNamespaces } from "./support/namespaces.ts";
 import { medianAndRange, metric, printTable, rounded } from "./support/results.ts";
 
 type Round = (stage: InternetStage) => Promise<Measurements>;
 
-const { scenarios, profileName, world, cdn, runs, only, withPlain, withService } = readArguments(
+const { scenarios, profileName, world, cdn, runs, frame, only, withPlain, withService } = readArguments(
   () => internetOptions(process.argv.slice(2)),
   USAGE,
 );
@@ -64,6 +65,10 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
     }),
   },
   channel: { channel: channelRound },
+  weak: {
+    weak: (stage) => weakRound(stage, "mapped", frame),
+    plainWeak: (stage) => weakRound(stage, "plain", frame),
+  },
 };
 
 const names = scenarios.flatMap((scenario) => Object.keys(ROUNDS[scenario]));

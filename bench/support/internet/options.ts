@@ -2,11 +2,16 @@ import { parseArgs } from "node:util";
 import { oneOf, positiveInteger, someOf } from "../arguments.ts";
 import { type NetworkProfile, PROFILE_NAMES, PROFILES, type ProfileName } from "./profiles.ts";
 
-const SCENARIOS = ["page", "first-visit", "vod", "live", "low-latency", "office", "channel"] as const;
+const SCENARIOS = ["page", "first-visit", "vod", "live", "low-latency", "office", "channel", "weak"] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 const CDNS = ["other", "same"] as const;
 /** Whether video is on another host than the page. */
 export type Cdn = (typeof CDNS)[number];
+
+export interface Frame {
+  readonly width: number;
+  readonly height: number;
+}
 
 export interface InternetOptions {
   readonly scenarios: readonly Scenario[];
@@ -14,6 +19,8 @@ export interface InternetOptions {
   readonly world: NetworkProfile;
   readonly cdn: Cdn;
   readonly runs: number;
+  /** The size of the video in `weak`. */
+  readonly frame: Frame;
   /** The rounds to run, by their names in the results; undefined: all. */
   readonly only: readonly string[] | undefined;
   /** Whether video is also played without Rivulet. */
@@ -28,6 +35,7 @@ Options:
   --runs N        rounds of each scenario (3)
   --only NAME,…   run only the rounds of these names, such as officeSeeder
   --cdn NAME      the video's host: other, or the same as the page's (other)
+  --frame WxH     weak: the size of the video (1920x1080)
   --plain         vod and live: also play without Rivulet
   --service       vod, live and office: also play with the manifest service, and no manifest
 These override the profile:
@@ -46,6 +54,7 @@ export function internetOptions(args: readonly string[]): InternetOptions {
       runs: { type: "string", default: "3" },
       only: { type: "string" },
       cdn: { type: "string", default: "other" },
+      frame: { type: "string", default: "1920x1080" },
       plain: { type: "boolean", default: false },
       service: { type: "boolean", default: false },
       rtt: { type: "string" },
@@ -70,10 +79,17 @@ export function internetOptions(args: readonly string[]): InternetOptions {
     },
     cdn: oneOf(values.cdn, CDNS),
     runs: positiveInteger(values.runs),
+    frame: frameOf(values.frame),
     only: values.only?.split(","),
     withPlain: values.plain,
     withService: values.service,
   };
+}
+
+function frameOf(text: string): Frame {
+  const [, width, height] = /^([1-9]\d*[02468])x([1-9]\d*[02468])$/.exec(text) ?? [];
+  if (width && height) return { width: Number(width), height: Number(height) };
+  throw new Error(`"${text}" is no even width and height, such as 1920x1080.`);
 }
 
 function percentage(text: string): number {

@@ -14,7 +14,7 @@ import { scriptTag } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD, SETTLE_MS } from "./stage.ts";
 import type { Tab, Visitor } from "./visitor.ts";
 
-const HLS = new URL("../../../node_modules/hls.js/dist/hls.min.js", import.meta.url);
+export const HLS = new URL("../../../node_modules/hls.js/dist/hls.min.js", import.meta.url);
 export const VIEWERS = 4;
 /** 1.5 Mbit/s in frames that cost almost nothing to decode. */
 export const VIDEO: MediaRecipe = {

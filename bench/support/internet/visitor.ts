@@ -29,10 +29,12 @@ export class Visitor {
     this.#browser = browser;
   }
 
-  static async launch(home: Home, { keyHash }: Site): Promise<Visitor> {
+  /** `cores`: those that it may use, as `taskset` lists them. Default: all. */
+  static async launch(home: Home, { keyHash }: Site, cores?: string): Promise<Visitor> {
     const { namespace } = home;
     const executablePath = join(tmpdir(), `chromium-${namespace}`);
-    const script = `#!/bin/sh\nexec ip netns exec ${namespace} "$CHROMIUM" "$@"\n`;
+    const pinned = cores === undefined ? "" : `taskset -c ${cores} `;
+    const script = `#!/bin/sh\nexec ${pinned}ip netns exec ${namespace} "$CHROMIUM" "$@"\n`;
     writeFileSync(executablePath, script, { mode: 0o700 });
     const chromium = program("chromium-headless-shell");
     const browser = await launch({
