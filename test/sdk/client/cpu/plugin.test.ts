@@ -9,7 +9,7 @@ import { PageConditions } from "#sdk/client/policy/page-conditions.ts";
 import { UploadSwitch } from "#sdk/client/policy/upload-switch.ts";
 import type { Input } from "#sdk/engine/io.ts";
 import { ChangingConditions } from "../../../support/client/changing-conditions.ts";
-import { openStreamSite } from "../../../support/client/stream-site.ts";
+import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 const FILM = "/film/index.m3u8";
@@ -28,15 +28,16 @@ function fakeStrain() {
   };
 }
 
-test("a viewer who is short of CPU says so, and leaves its peer last of all", async (t) => {
+test("a viewer who is short of CPU says so, leaves its peer last of all, and returns to it", async (t) => {
   const { film, listBeside, viewer } = await openStreamSite(t);
-  const segments = film("/film", 2, (number) => `${"qw"[number]}.ts`);
+  const segments = film("/film", 3, (number) => `${"qwe"[number]}.ts`);
   await listBeside("/film", segments);
   const { report, watchStrain, listeners } = fakeStrain();
   let skippedMs = 0;
   const [weak, bob] = [viewer({}, { watchStrain, now: () => performance.now() + skippedMs }), viewer()];
-  await weak.load(FILM, segments);
-  await bob.follow(FILM, segments);
+  await weak.load(FILM, segments.slice(0, 2));
+  await bob.follow(FILM, segments.slice(0, 2));
+  await bob.load(FILM, segments.slice(2));
   await waitFor(() => weak.rivulet.stats.peers.length === 1);
 
   report("busy");
@@ -47,6 +48,13 @@ test("a viewer who is short of CPU says so, and leaves its peer last of all", as
   report("overloaded");
   assert.deepEqual(weak.rivulet.sharing, { downloads: false, uploads: false, because: ["cpu"] });
   await waitFor(() => bob.rivulet.stats.peers.length === 0);
+
+  // Late timers alone do not keep a page from its peers.
+  skippedMs += 20 * second;
+  report("busy");
+  await waitFor(() => weak.rivulet.stats.peers.length === 1);
+  await weak.play(FILM, segments.slice(2));
+  assert.equal(weak.rivulet.stats.peerBytes, SEGMENT_BYTES);
   await weak.rivulet.destroy();
   assert.equal(listeners.size, 0);
 });
