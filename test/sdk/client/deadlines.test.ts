@@ -47,3 +47,23 @@ test("a live player's first segment does not wait for Rivulet to start, as the s
   assert.equal(setupWaitMs({ dueInMs: 0, live: true }), 0);
   assert.ok(setupWaitMs({ dueInMs: 0, live: false }) > 0 && setupWaitMs({ dueInMs: 4000, live: true }) > 0);
 });
+
+test("a segment's budget ends before its player's timeout, and it is late before that too", () => {
+  const times = [500, 3000, 20_000].map((timeoutMs) => {
+    const playback = { dueInMs: 60_000, timeoutMs };
+    return [segmentBudgetMs(playback), segmentLateMs(playback)];
+  });
+  assert.deepEqual(times, [
+    [250, 375],
+    [2000, 2500],
+    [10_000, 11_000],
+  ]);
+});
+
+test("the start takes half of the player's timeout at most, and each wait uses some of it up", () => {
+  const playback = { dueInMs: 60_000, timeoutMs: 3000 };
+  assert.equal(setupWaitMs(playback), 1500);
+  assert.deepEqual(later(playback, 1000), { dueInMs: 59_000, timeoutMs: 2000 });
+  assert.equal(segmentBudgetMs(later(later(playback, 4000), 1)), 0);
+  assert.deepEqual(later({ dueInMs: 60_000 }, 1000), { dueInMs: 59_000 });
+});

@@ -106,7 +106,12 @@ function playedFileDeadline(bytesPerSecond: number): Deadline {
 
 /** The same media after a wait of `ms`, in which playback continued. */
 export function later(playback: Playback, ms: number): Playback {
-  return { ...playback, dueInMs: Math.max(0, playback.dueInMs - ms) };
+  const { dueInMs, timeoutMs } = playback;
+  return {
+    ...playback,
+    dueInMs: Math.max(0, dueInMs - ms),
+    ...(timeoutMs && { timeoutMs: Math.max(0, timeoutMs - ms) }),
+  };
 }
 
 const USUAL_WINDOW_MS = 30 * second;

@@ -11,6 +11,8 @@ import type { Playback } from "./segments/playback.ts";
 /** The share of the time until playback needs a segment. */
 const SETUP_SHARE = 1 / 4;
 const MIN_SETUP_MS = second / 4;
+/** The rest of the player's timeout is for the origin. */
+const TIMEOUT_SHARE = 1 / 2;
 
 interface WaitingPlayback extends Playback {
   /** What is left of the limit. Undefined before the first wait. */
@@ -18,10 +20,11 @@ interface WaitingPlayback extends Playback {
 }
 
 /** How much longer a segment may wait for anything but peers. */
-export function setupWaitMs({ dueInMs, partMs, live, setupMs }: WaitingPlayback): number {
+export function setupWaitMs(playback: WaitingPlayback): number {
+  const { dueInMs, timeoutMs = Number.POSITIVE_INFINITY, partMs, live, setupMs } = playback;
   // A player loads several parts a second, one after the other. And a live player that starts late stays that far behind.
   if (partMs !== undefined || (live && dueInMs === 0)) return 0;
-  return setupMs ?? Math.max(MIN_SETUP_MS, dueInMs * SETUP_SHARE);
+  return setupMs ?? Math.min(Math.max(MIN_SETUP_MS, dueInMs * SETUP_SHARE), timeoutMs * TIMEOUT_SHARE);
 }
 
 /** The same segment after such a wait. */

@@ -221,3 +221,15 @@ test("segments that dash.js has loaded itself are counted, also in chunks, until
   detach();
   assert.deepEqual([source.bypassedBytes, listeners.size], [[900, 5], 0]);
 });
+
+test("a segment has the shortest of dash.js's timeouts that a wait for peers can reach", () => {
+  const { player, source, loader, detach } = attached();
+  const timeouts = [-1, 2000, 5000].map((fragmentRequestProgressTimeout) => {
+    Object.assign(player, { getSettings: () => ({ streaming: { fragmentRequestProgressTimeout } }) });
+    const { request, response } = new Attempt(URL, { timeout: 20_000 });
+    loader.load(request, response);
+    return source.last.init.playback?.timeoutMs;
+  });
+  detach();
+  assert.deepEqual(timeouts, [20_000, 2000, 20_000]);
+});

@@ -37,15 +37,25 @@ function freshHls({ watches = true } = {}) {
 
     /** Loads a segment that begins at this time, and returns the `playback` that Rivulet received. */
     load(start: number, source: FakeSource, part?: { start: number; duration: number }) {
-      const { group, segments, durationMs, targetMs, ...rest } = this.request({ start }, source, part);
+      const { group, segments, durationMs, targetMs, timeoutMs, ...rest } = this.request(
+        { start },
+        source,
+        part,
+      );
       return rest;
     }
 
-    request(frag: object, source: FakeSource, part?: object) {
+    request(frag: object, source: FakeSource, part?: object, limits: object = {}) {
       const Loader = this.config.fLoader as ReturnType<typeof rivuletHls>["fLoader"];
       const loader = new Loader(this.config as never);
       const context = { url: "/1.ts", responseType: "arraybuffer", frag, part };
-      const config = { loadPolicy, maxRetry: 0, timeout: 0, retryDelay: 0, maxRetryDelay: 0 };
+      const config = {
+        loadPolicy: { ...loadPolicy, ...limits },
+        maxRetry: 0,
+        timeout: 0,
+        retryDelay: 0,
+        maxRetryDelay: 0,
+      };
       const callbacks = { onSuccess: () => {}, onError: () => {}, onTimeout: () => {} };
       loader.load(context as FragmentLoaderContext, config, callbacks);
       loader.destroy();
@@ -81,6 +91,21 @@ describe("hls.js", () => {
     assert.deepEqual(player.load(20, source), { dueInMs: 10_000 });
     player.media = mediaAt(15, [0, 20]);
     assert.deepEqual(player.load(20, source), { dueInMs: 5000 });
+  });
+
+  test("a segment has the shorter of the player's timeouts", () => {
+    const source = new FakeSource();
+    const player = new (freshHls())(rivuletHls(source));
+    const timeouts = [
+      [10_000, 3000],
+      [2000, 3000],
+      [0, 3000],
+      [Number.POSITIVE_INFINITY, 3000],
+    ].map(
+      ([maxTimeToFirstByteMs, maxLoadTimeMs]) =>
+        player.request({}, source, undefined, { maxTimeToFirstByteMs, maxLoadTimeMs }).timeoutMs,
+    );
+    assert.deepEqual(timeouts, [3000, 2000, 3000, 3000]);
   });
 
   test("two players with one configuration have each their own media", () => {
@@ -211,7 +236,7 @@ describe("hls.js", () => {
     const onSuccess = t.mock.fn();
     for (const context of [{ part: { duration: 1 }, rangeEnd: 7 }, { headers: { "X-Session": "1" } }]) {
       const loader = new (rivuletHls(source).fLoader)({ loader: Loader } as never);
-      loader.load({ url: "/1.ts", ...context } as never, {} as never, { onSuccess } as never);
+      loader.load({ url: "/1.ts", ...context } as never, { loadPolicy } as never, { onSuccess } as never);
     }
     assert.deepEqual([source.bypassedBytes, onSuccess.mock.callCount()], [[7, 7], 2]);
   });

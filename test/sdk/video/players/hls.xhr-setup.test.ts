@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import Hls, { type FragmentLoaderContext, type HlsConfig } from "hls.js";
+import Hls, { type FragmentLoaderContext, type HlsConfig, LoadStats } from "hls.js";
 import { rivuletHls } from "#sdk/video/players/hls.ts";
 import { FakeSource, settled, withGlobals } from "../../../support/players/segment-fakes.ts";
 
@@ -35,12 +35,18 @@ const URL = "https://cdn.example/1.ts";
 const loadPolicy = { maxTimeToFirstByteMs: 0, maxLoadTimeMs: 1000, timeoutRetry: null, errorRetry: null };
 
 /** Loads a segment on a page with an `xhrSetup`, and reports who requested it. */
-function load(xhrSetup: (xhr: XMLHttpRequest, url: string) => unknown, context: object = {}) {
+function load(
+  xhrSetup: (xhr: XMLHttpRequest, url: string) => unknown,
+  context: object = {},
+  settings: object = {},
+) {
   FakeXhr.sent = [];
   const source = new FakeSource();
-  const config = { ...Hls.DefaultConfig, xhrSetup } as HlsConfig;
+  const config = { ...Hls.DefaultConfig, xhrSetup, ...settings } as HlsConfig;
   const loader = new (rivuletHls(source).fLoader)(config);
-  const callbacks = { onSuccess: () => {}, onError: () => {}, onTimeout: () => {} };
+  const errors: number[] = [];
+  const onError = ({ code }: { code: number }) => void errors.push(code);
+  const callbacks = { onSuccess: () => {}, onError, onTimeout: () => {} };
   const requests = { url: URL, responseType: "arraybuffer", ...context } as FragmentLoaderContext;
   loader.load(requests, { loadPolicy, maxRetry: 0, timeout: 0, retryDelay: 0, maxRetryDelay: 0 }, callbacks);
   const end = async () => {
@@ -48,7 +54,7 @@ function load(xhrSetup: (xhr: XMLHttpRequest, url: string) => unknown, context: 
     loader.destroy();
     return { through: source.requests.map(({ url }) => url), sent: FakeXhr.sent };
   };
-  return { source, loader, end };
+  return { source, loader, end, errors };
 }
 
 test("with an xhrSetup that only changes the URL, or nothing, the segment comes through Rivulet", async (t) => {
@@ -99,4 +105,38 @@ test("a segment that is aborted during xhrSetup is not requested", async (t) => 
     await settled();
     assert.deepEqual(await end(), { through: [], sent: [] }, how);
   }
+});
+
+test("a timeout that xhrSetup sets limits the wait for peers, and ends the load as a network error", async (t) => {
+  withGlobals(t, BROWSER);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { source, errors, end } = load((xhr) => {
+    xhr.timeout = 500;
+  });
+  await settled();
+  assert.equal(source.last.init.playback?.timeoutMs, 500);
+  t.mock.timers.tick(499);
+  assert.deepEqual([errors, source.open], [[], 1]);
+  t.mock.timers.tick(1);
+  assert.deepEqual([errors, source.open], [[0], 0]);
+  await end();
+});
+
+test("the signal of a request from fetchSetup ends the load as a network error", async (t) => {
+  withGlobals(t, BROWSER);
+  const timeout = new AbortController();
+  const request = new Request(URL, { signal: timeout.signal });
+  const settings = {
+    progressive: true,
+    loader: class {
+      stats = new LoadStats();
+    },
+    fetchSetup: () => request,
+  };
+  const { source, errors, end } = load(() => undefined, {}, settings);
+  await settled();
+  assert.equal(source.open, 1);
+  timeout.abort();
+  assert.deepEqual([errors, source.open, request.signal.aborted], [[0], 0, true]);
+  await end();
 });

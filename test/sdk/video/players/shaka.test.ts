@@ -311,3 +311,15 @@ test("behind Vue's proxies a player is attached only once, and its load can be a
   await ref(operation).value?.abort();
   await assert.rejects(promise, { code: CODES.OPERATION_ABORTED });
 });
+
+test("a segment has the shortest of Shaka's timeouts that a wait for peers can reach", () => {
+  const { player, source, detach } = attached();
+  const defaults = { timeout: 30_000, connectionTimeout: 10_000, stallTimeout: 5000 };
+  const none = { timeout: 0, connectionTimeout: 0, stallTimeout: 0 };
+  const timeouts = [{}, { timeout: 3000 }, { stallTimeout: 2000 }, none].map((changes) => {
+    player.request([URI], { more: { retryParameters: { ...defaults, ...changes } } });
+    return source.last.init.playback?.timeoutMs;
+  });
+  detach();
+  assert.deepEqual(timeouts, [10_000, 3000, 2000, undefined]);
+});

@@ -134,10 +134,26 @@ test("the timeout grows by the wait for peers, as far as the buffer allows", (t)
   );
 });
 
-test("a segment is due within a timeout that a hook sets", (t) => {
-  const { source, request } = playerOf(t, {}, (options) => ({ ...options, timeout: 5000 }));
-  request({ timeout: 3000 });
-  assert.equal(source.last.init.playback?.dueInMs, 5000);
+test("a segment has the extended timeout, or the one that a hook sets", (t) => {
+  const timeouts = [{}, { timeout: 5000 }, { timeout: 0 }].map((changes) => {
+    const { source, request } = playerOf(t, {}, (options) => ({ ...options, ...changes }));
+    request({ timeout: 3000 });
+    return source.last.init.playback?.timeoutMs;
+  });
+  assert.deepEqual(timeouts, [13_000, 5000, undefined]);
+});
+
+test("a timeout that a hook sets on the request itself ends the load", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { source, request } = playerOf(t, {}, (options) => ({
+    ...options,
+    beforeSend: () => void Object.assign(options.xhr ?? {}, { timeout: 1500 }),
+  }));
+  const onTimeout = t.mock.fn();
+  request().addEventListener("timeout", onTimeout);
+  assert.equal(source.last.init.playback?.timeoutMs, 1500);
+  t.mock.timers.tick(1500);
+  assert.deepEqual([onTimeout.mock.callCount(), source.open], [1, 0]);
 });
 
 test("VHS gets no progress while a segment may wait for peers, and then Rivulet's bandwidth", async (t) => {

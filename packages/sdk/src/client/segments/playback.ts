@@ -6,6 +6,8 @@ export interface Playback {
   readonly dueInMs: number;
   /** How many of the bytes playback needs then; all of them when left out. */
   readonly bytes?: number;
+  /** When the player gives the request up, ms from now. Waits for peers end early enough for the origin to deliver by then. */
+  readonly timeoutMs?: number | undefined;
   /** Set for an LL-HLS part (`EXT-X-PART`): its duration in ms, or 0 if that is unknown. */
   readonly partMs?: number | undefined;
   /** How long the segment plays, in ms at the current playback rate. */

@@ -12,7 +12,7 @@ export interface DashPlayer {
   getSource?(): string | object;
   /** @throws until playback is set up. */
   isDynamic?(): boolean;
-  getSettings?(): { readonly streaming?: { readonly buffer?: DashBufferSettings } };
+  getSettings?(): { readonly streaming?: DashStreamingSettings };
   /** The lowest first. */
   getRepresentationsByType?(type: string): readonly { readonly id: string }[];
   /** How far the playhead is behind the camera, s. */
@@ -21,6 +21,12 @@ export interface DashPlayer {
   getAutoPlay?(): boolean;
   on?(type: string, listener: DashListener): void;
   off?(type: string, listener: DashListener): void;
+}
+
+interface DashStreamingSettings {
+  readonly buffer?: DashBufferSettings;
+  /** The longest time between two reports of progress, ms; -1 for no limit. */
+  readonly fragmentRequestProgressTimeout?: number;
 }
 
 /** In s. For long videos the target at the top quality is higher still, which changes nothing here. */

@@ -129,7 +129,7 @@ class DashExtension {
 
   /** The page's modifiers and interceptors have changed the request already. */
   #sharedRequest(request: DashRequest, { authHeaders }: SegmentSource): RivuletRequestInit | undefined {
-    const { url, headers = {}, credentials } = request;
+    const { url, headers = {}, credentials, timeout } = request;
     const stream = streamOf(this.#player);
     const fragment = request.customData.request;
     // A request for a live segment that is not there yet could leave a 404 in the CDN's cache.
@@ -142,6 +142,8 @@ class DashExtension {
       withCredentials: credentials === "include",
       authHeaders,
       dueMs: dashDueInMs(this.#player, request),
+      timeoutsMs: [timeout],
+      stallTimeoutMs: this.#player.getSettings?.().streaming?.fragmentRequestProgressTimeout,
       stream: {
         ...stream,
         ...(segments?.length && { segments }),

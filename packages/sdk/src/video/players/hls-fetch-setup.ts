@@ -29,6 +29,12 @@ export async function fetchChanges(
   const isPlain = Object.entries(SETTINGS).every(([name, value]) => Reflect.get(request, name) === value);
   const withCredentials = request.credentials === "include";
   return isPlain && request.credentials !== "omit"
-    ? { url: request.url, headers: new Headers(request.headers), withCredentials, isComplete: true }
+    ? {
+        url: request.url,
+        headers: new Headers(request.headers),
+        withCredentials,
+        isComplete: true,
+        signal: request.signal,
+      }
     : leftToPlayer("has a fetchSetup that changes more than the URL, headers and cookies");
 }

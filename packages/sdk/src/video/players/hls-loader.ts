@@ -21,6 +21,8 @@ export interface HlsLoadOptions {
   readonly isProgressive: boolean;
   /** Where hls.js's own loader would send one: the unsent request, which handlers get in place of the Response. */
   readonly xhr?: XMLHttpRequest | undefined;
+  /** That of the request which the page's `fetchSetup` has made. It may have a timeout. */
+  readonly signal?: AbortSignal | undefined;
   /** Has hls.js's own loader load the segment, after an error. */
   readonly takeOver: () => void;
   /** Has it load and copy the segment, in a page without an engine. */
@@ -40,6 +42,8 @@ export class HlsSegmentLoad {
   /** The player gets no progress before this time: waiting for peers is no sign of a slow connection. */
   readonly #progressAt: number;
   #timer: ReturnType<typeof setTimeout>;
+  /** For a timeout that the page's `xhrSetup` has set. */
+  readonly #xhrTimer: ReturnType<typeof setTimeout> | undefined;
   /** 0 before the first byte. */
   #firstByteAt = 0;
   #loadedBytes = 0;
@@ -50,7 +54,7 @@ export class HlsSegmentLoad {
 
   constructor(options: HlsLoadOptions) {
     this.#options = options;
-    const { stats, context, config, init } = options;
+    const { stats, context, config, init, xhr, signal } = options;
     this.stats = stats;
     this.context = context;
     this.#progressAt = this.#startedAt + segmentLateMs(init.playback ?? { dueInMs: 0 });
@@ -58,7 +62,9 @@ export class HlsSegmentLoad {
     const firstByteMs = Number.isFinite(maxTimeToFirstByteMs) && maxTimeToFirstByteMs;
     this.#timer = setTimeout(() => this.#stop("onTimeout"), firstByteMs || maxLoadTimeMs);
     stats.loading.start = this.#startedAt;
-    if (options.xhr) options.xhr.responseType = "arraybuffer";
+    if (xhr) xhr.responseType = "arraybuffer";
+    if (xhr?.timeout) this.#xhrTimer = setTimeout(() => this.#endForPage(), xhr.timeout);
+    signal?.addEventListener("abort", () => this.#endForPage());
     this.#run()
       .then(
         (report) => report?.(),
@@ -183,11 +189,17 @@ export class HlsSegmentLoad {
     this.#handTo(takeOver);
   }
 
+  /** To hls.js's own loaders, a request that the page's timeout ends is a network error. */
+  #endForPage(): void {
+    if (this.#isOver) return;
+    this.#stop();
+    this.#onError(0, "");
+  }
+
   /** Ends the load without a callback, and lets hls.js's own loader continue. */
   #handTo(load: () => void): void {
     if (this.#isOver) return;
-    this.#isOver = true;
-    clearTimeout(this.#timer);
+    this.#close();
     this.stats.loaded = this.stats.loading.first = 0;
     try {
       load();
@@ -205,17 +217,21 @@ export class HlsSegmentLoad {
   #stop(report?: "onAbort" | "onTimeout"): void {
     if (this.#isOver) return;
     this.stats.aborted = true;
-    this.#isOver = true;
-    clearTimeout(this.#timer);
+    this.#close();
     this.#cancel.abort();
     const { callbacks, context, xhr } = this.#options;
     if (report) callbacks[report]?.(this.stats, context, xhr ?? this.#response);
   }
 
-  /** The load ended by itself, so its times count for the player's bandwidth estimate. */
-  #end(): void {
+  #close(): void {
     this.#isOver = true;
     clearTimeout(this.#timer);
+    clearTimeout(this.#xhrTimer);
+  }
+
+  /** The load ended by itself, so its times count for the player's bandwidth estimate. */
+  #end(): void {
+    this.#close();
     const end = performance.now();
     const real = { start: this.#startedAt, first: this.#firstByteAt || end, end };
     const times = loadTimes(real, this.#loadedBytes, this.#options.source.line);

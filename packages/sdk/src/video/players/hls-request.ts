@@ -14,6 +14,7 @@ export interface RequestChanges {
   readonly withCredentials: boolean;
   /** It has the headers of hls.js's context already. */
   readonly isComplete?: boolean;
+  readonly signal?: AbortSignal;
 }
 
 /** Runs a page's `xhrSetup`. Undefined if only hls.js can send the request after that. */
@@ -35,13 +36,14 @@ export function sharedLoad(
   player: Hls | undefined,
   changes: Partial<RequestChanges> = {},
 ): HlsSegmentLoad | undefined {
-  const { context, source } = load;
+  const { context, config, source, xhr } = load;
   return source.guard(() => {
-    const { url = context.url, headers = new Headers(), withCredentials = false } = changes;
+    const { url = context.url, headers = new Headers(), withCredentials = false, signal } = changes;
     if (!changes.isComplete)
       for (const [name, value] of Object.entries(context.headers ?? {})) headers.append(name, value);
     if (context.rangeEnd) headers.set("Range", `bytes=${context.rangeStart ?? 0}-${context.rangeEnd - 1}`);
     const { frag, part } = context;
+    const { maxTimeToFirstByteMs, maxLoadTimeMs } = config.loadPolicy;
     const init = sharedRequest({
       url,
       headers,
@@ -49,9 +51,10 @@ export function sharedLoad(
       authHeaders: source.authHeaders,
       dueMs: dueInMs(player?.media, (part ?? frag)?.start ?? 0),
       partMs: part ? part.duration * second : undefined,
+      timeoutsMs: [maxTimeToFirstByteMs, maxLoadTimeMs, xhr?.timeout],
       stream: { ...streamOf(player), ...(player && frag && placeOf(player, context)) },
     });
-    return init && new HlsSegmentLoad({ ...load, url, init });
+    return init && new HlsSegmentLoad({ ...load, url, init, signal });
   });
 }
 

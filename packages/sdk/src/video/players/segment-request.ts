@@ -1,3 +1,4 @@
+import { second } from "../../base/time.ts";
 import { isAuthHeader } from "../../client/http.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
 import { warnOfMistake } from "../../platform/console.ts";
@@ -13,6 +14,10 @@ export interface SegmentRequest {
   readonly dueMs: number;
   /** See `Playback.partMs`. */
   readonly partMs?: number | undefined;
+  /** The player's timeouts for the first byte and for the whole request, ms. 0 is no limit. */
+  readonly timeoutsMs?: readonly (number | undefined)[];
+  /** Its timeout for a pause in the body, ms. */
+  readonly stallTimeoutMs?: number | undefined;
   readonly stream?: PlayedStream;
   readonly authHeaders?: SegmentSource["authHeaders"];
 }
@@ -36,15 +41,26 @@ export function sharedRequest(request: SegmentRequest): RivuletRequestInit | und
   const init: RequestInit = { headers, ...(withCredentials && { credentials: "include" }) };
   if (!isShareable(url, init, request.authHeaders)) return undefined;
   const report = Object.fromEntries([...headers].filter(([name]) => CMCD_HEADER.test(name)));
+  const timeoutMs = shortestTimeoutMs(request);
   return {
     ...init,
     playback: {
       dueInMs: dueMs,
+      ...(Number.isFinite(timeoutMs) && { timeoutMs }),
       ...(isPart && { partMs }),
       ...request.stream,
       ...(Object.keys(report).length > 0 && { report }),
     },
   };
+}
+
+/** No body pauses this long for peers: the engine falls back to the origin after 4 s without progress. */
+const HARMLESS_STALL_TIMEOUT_MS = 5 * second;
+
+/** Peers may send pieces in any order, so a segment can arrive all at once, and has to do so within each timeout. */
+function shortestTimeoutMs({ timeoutsMs = [], stallTimeoutMs = 0 }: SegmentRequest): number {
+  const limits = stallTimeoutMs < HARMLESS_STALL_TIMEOUT_MS ? [...timeoutsMs, stallTimeoutMs] : timeoutsMs;
+  return Math.min(...limits.map((ms = 0) => (ms > 0 ? ms : Number.POSITIVE_INFINITY)));
 }
 
 /** False, with a line on the console, for a request that has a header or cookies that `authHeaders` does not name. */

@@ -92,6 +92,9 @@ export interface ShakaRequest {
   readonly retryParameters: {
     /** How long an attempt may take, ms; 0 for no limit. */
     readonly timeout: number;
+    /** The same until the first progress, and between two reports of it. */
+    readonly connectionTimeout?: number;
+    readonly stallTimeout?: number;
   };
   /** Receives the media part by part when the player plays it while it arrives. */
   readonly streamDataCallback: ((data: ArrayBuffer) => Promise<unknown>) | null;

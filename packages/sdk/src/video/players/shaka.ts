@@ -71,6 +71,7 @@ export function rivuletShaka(
   ) => {
     const [uri, request, requestType, progressUpdated, headersReceived, config] = args;
     const part = context?.segment?.isPartial() ? context.segment : undefined;
+    const { timeout, connectionTimeout, stallTimeout } = request.retryParameters;
     // All request filters have run by now, also those that were registered after this one.
     const init = sharedRequest({
       url: uri,
@@ -79,6 +80,8 @@ export function rivuletShaka(
       authHeaders: source.authHeaders,
       dueMs: shakaDueInMs(player, context),
       partMs: part && (part.getEndTime() - part.getStartTime()) * second,
+      timeoutsMs: [connectionTimeout, timeout],
+      stallTimeoutMs: stallTimeout,
       stream: context?.isPreload
         ? {}
         : { ...streamOf(player), ...placeOf(context), ...targetOf(player, context) },

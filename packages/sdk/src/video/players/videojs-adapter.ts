@@ -143,8 +143,7 @@ function requestSegment(
     if (!error && !load) source.bypassed(request.response?.byteLength ?? 0);
     callback(error, request);
   };
-  let { dueMs } = segment;
-  const timeout = options.timeout ? { timeout: extendedTimeoutMs(options.timeout, dueMs) } : {};
+  let timeout = options.timeout ? extendedTimeoutMs(options.timeout, segment.dueMs) : 0;
   const xhr = new XMLHttpRequest();
   const changes = watchChanges(xhr);
   const { send: sendPlainly, abort: abortPlainly } = xhr;
@@ -159,18 +158,19 @@ function requestSegment(
     };
     load = source.guard(() => {
       const { authHeaders } = source;
+      const timeoutsMs = [timeout, xhr.timeout];
       const init = isGet
-        ? sharedRequest({ ...segment, url, headers, withCredentials, authHeaders, dueMs })
+        ? sharedRequest({ ...segment, url, headers, withCredentials, authHeaders, timeoutsMs })
         : leftToPlayer("has a request hook that sets a user or changes the method");
       return init && new VideojsSegmentLoad({ source, url, init, xhr, takeOver });
     });
     if (!load) sendPlainly.call(xhr, body);
   };
   function beforeSend(this: VhsRequestOptions): void {
-    // The wait for peers must end within a timeout that a hook has set.
-    if (this.timeout && this.timeout !== timeout.timeout) dueMs = Math.min(dueMs, this.timeout);
+    // A hook may have changed it.
+    timeout = this.timeout ?? 0;
   }
-  const request = send({ ...options, ...timeout, xhr, beforeSend }, counted);
+  const request = send({ ...options, ...(timeout && { timeout }), xhr, beforeSend }, counted);
   if (request !== xhr) leftToPlayer("sends its requests with a function of its own");
   return request;
 }

@@ -36,6 +36,8 @@ export class VideojsSegmentLoad {
   readonly #startedAt = performance.now();
   /** The player gets no progress before this time: waiting for peers is no sign of a slow connection. */
   #progressAt: number;
+  /** For a timeout that a hook has set on the request itself. */
+  readonly #timer: ReturnType<typeof setTimeout> | undefined;
   #firstByteAt: number | undefined;
   #stepAt = Number.NEGATIVE_INFINITY;
   #isOver = false;
@@ -43,9 +45,11 @@ export class VideojsSegmentLoad {
   constructor(options: VideojsLoadOptions) {
     this.#options = options;
     this.#progressAt = this.#startedAt + segmentLateMs(options.init.playback ?? { dueInMs: 0 });
+    const { timeout } = options.xhr;
+    if (timeout) this.#timer = setTimeout(() => this.#timeOut(), timeout);
     this.#run().catch((error: unknown) => {
       if (this.#isOver) return;
-      this.#isOver = true;
+      this.#close();
       this.#cancel.abort();
       options.takeOver(error);
     });
@@ -55,6 +59,11 @@ export class VideojsSegmentLoad {
     this.#end("abort");
     this.#cancel.abort();
     setMembers(this.#options.xhr, ABORTED);
+  }
+
+  #timeOut(): void {
+    this.#end("timeout");
+    this.#cancel.abort();
   }
 
   async #run(): Promise<void> {
@@ -101,9 +110,14 @@ export class VideojsSegmentLoad {
     xhr.bandwidth = Math.round((8 * bytes * second) / tookMs);
   }
 
-  #end(how: "load" | "abort", progress: ProgressEventInit = {}): void {
-    if (this.#isOver) return;
+  #close(): void {
     this.#isOver = true;
+    clearTimeout(this.#timer);
+  }
+
+  #end(how: "load" | "abort" | "timeout", progress: ProgressEventInit = {}): void {
+    if (this.#isOver) return;
+    this.#close();
     const { xhr } = this.#options;
     setMembers(xhr, { readyState: DONE });
     xhr.dispatchEvent(new Event("readystatechange"));
