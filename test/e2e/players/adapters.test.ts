@@ -149,6 +149,13 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
       assert.ok((await stats(second)).peerBytes > 0);
     });
 
+    it("ends prefetching when the player is destroyed", async (t) => {
+      const viewer = await open(t);
+      const { playlists } = await load(viewer, { player, source: "recording" });
+      const prefetching = await viewer.page.evaluate(() => window.observer.prefetching());
+      assert.deepEqual([playlists.length, prefetching], [1, []]);
+    });
+
     it("works for a player in a Vue ref", async (t) => {
       const viewer = await open(t);
       const plain = await load(viewer, { player, source: "none", isReactive: true });

@@ -77,7 +77,13 @@ export class SourceRequest {
 export class FakeSource implements SegmentSource {
   readonly requests: SourceRequest[] = [];
   readonly bypassedBytes: number[] = [];
+  /** The playlists whose prefetching was paused. */
+  readonly paused: (string | undefined)[] = [];
   line: Line | undefined;
+
+  pausePrefetch(playlist: string | undefined): void {
+    this.paused.push(playlist);
+  }
 
   bypassed(bytes: number): void {
     this.bypassedBytes.push(bytes);

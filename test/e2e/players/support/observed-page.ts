@@ -34,6 +34,8 @@ export interface Observed {
 export interface Observer {
   start(options: RunOptions): Promise<void>;
   observed(): Observed;
+  /** The playlists of the source `recording` whose prefetching no stop has followed. */
+  prefetching(): string[];
   abort(): Promise<void>;
   destroy(): Promise<void>;
 }
@@ -44,17 +46,20 @@ function fail(): never {
 
 const { keys } = Headers.prototype;
 const playlists = new Set<string>();
+const prefetching = new Set<string>();
 const uncaught = new Set<string>();
 const fetching = (fetch: SegmentSource["fetch"]): SegmentSource => ({ fetch, line: undefined });
 
 const SOURCES = {
   none: () => undefined,
   tag: () => window.Rivulet.current,
-  recording: () =>
-    fetching((url, init) => {
-      playlists.add(String(init?.playback?.playlist));
+  recording: () => ({
+    ...fetching((url, init) => {
+      for (const set of [playlists, prefetching]) set.add(String(init?.playback?.playlist));
       return fetch(url, init);
     }),
+    pausePrefetch: (playlist) => void prefetching.delete(String(playlist)),
+  }),
   "a fetch that throws": () => fetching(fail),
   "a fetch that rejects": () => fetching(async () => fail()),
   "a fetch without a response": () => fetching(async () => undefined as never),
@@ -113,6 +118,7 @@ let run: { readonly running: Running; readonly video: HTMLVideoElement; observed
 window.observer = {
   async start({ player, source, timeoutMs = 60_000, isReactive, listenerThrows }) {
     playlists.clear();
+    prefetching.clear();
     uncaught.clear();
     const video = document.body.appendChild(document.createElement("video"));
     const events = new Set<string>();
@@ -138,6 +144,7 @@ window.observer = {
     run = { running, video, observed };
   },
   observed: () => run?.observed() ?? fail(),
+  prefetching: () => [...prefetching],
   async abort() {
     await run?.running.abort();
   },

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import type { MediaPlayerClass } from "dashjs";
 import { rivuletDash } from "#sdk/video/players/dash.ts";
@@ -232,4 +233,22 @@ test("a segment has the shortest of dash.js's timeouts that a wait for peers can
   });
   detach();
   assert.deepEqual(timeouts, [20_000, 2000, 20_000]);
+});
+
+test("a reset and a detach end the prefetching of the stream that played", () => {
+  const playlist = "https://cdn.example/a.mpd";
+  const [source, events] = [new FakeSource(), new EventEmitter()];
+  const player = Object.assign(new FakeDashPlayer(), {
+    getSource: () => playlist,
+    on: events.on.bind(events),
+    off: events.off.bind(events),
+  });
+  const detach = rivuletDash(player, source);
+  const { request, response } = new Attempt(URL);
+  player.loader().load(request, response);
+  player.getSource = () => assert.fail("dash.js throws without a source");
+  events.emit("streamTeardownComplete");
+  detach();
+  events.emit("streamTeardownComplete");
+  assert.deepEqual(source.paused, [playlist, playlist]);
 });

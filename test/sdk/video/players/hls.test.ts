@@ -35,6 +35,9 @@ function freshHls({ watches = true } = {}) {
       this.fps = Fps ? new Fps(this) : null;
     }
 
+    stopLoad(): void {}
+    pauseBuffering(): void {}
+
     /** Loads a segment that begins at this time, and returns the `playback` that Rivulet received. */
     load(start: number, source: FakeSource, part?: { start: number; duration: number }) {
       const { group, segments, durationMs, targetMs, timeoutMs, ...rest } = this.request(
@@ -106,6 +109,16 @@ describe("hls.js", () => {
         player.request({}, source, undefined, { maxTimeToFirstByteMs, maxLoadTimeMs }).timeoutMs,
     );
     assert.deepEqual(timeouts, [3000, 2000, 3000, 3000]);
+  });
+
+  test("stopLoad, pauseBuffering and a detach each end the prefetching of the player's stream", () => {
+    const source = new FakeSource();
+    const player = new (freshHls())(rivuletHls(source));
+    player.url = "https://cdn.example/a.m3u8";
+    player.stopLoad();
+    player.pauseBuffering();
+    player.emit("hlsMediaDetaching");
+    assert.deepEqual(source.paused, [player.url, player.url, player.url]);
   });
 
   test("two players with one configuration have each their own media", () => {

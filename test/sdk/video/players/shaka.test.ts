@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import { ref } from "@vue/reactivity";
 import type shaka from "shaka-player";
@@ -322,4 +323,22 @@ test("a segment has the shortest of Shaka's timeouts that a wait for peers can r
   });
   detach();
   assert.deepEqual(timeouts, [10_000, 3000, 2000, undefined]);
+});
+
+test("an unload and a detach end the prefetching of the stream that played", () => {
+  const playlist = "https://cdn.example/a.mpd";
+  const [library, source, events] = [new FakeShaka(), new FakeSource(), new EventEmitter()];
+  const player = Object.assign(new FakePlayer(library), {
+    getAssetUri: (): string | null => playlist,
+    addEventListener: events.on.bind(events),
+    removeEventListener: events.off.bind(events),
+  });
+  const detach = rivuletShaka(player, source, library);
+  player.request([URI]);
+  player.request([URI], { context: { isPreload: true } });
+  player.getAssetUri = () => null;
+  events.emit("unloading");
+  detach();
+  events.emit("unloading");
+  assert.deepEqual(source.paused, [playlist, playlist]);
 });

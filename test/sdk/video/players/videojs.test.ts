@@ -47,7 +47,9 @@ function playerOf(t: TestContext, segment: Partial<VhsSegment> = {}, hook = (opt
     ...segment,
   };
   const timeouts: unknown[] = [];
+  const events = new EventTarget();
   const vhs: Vhs = {
+    on: (type, listener) => events.addEventListener(type, listener),
     source_: { src: PLAYLIST },
     playlistController_: {
       mainSegmentLoader_: { pendingSegment_, buffered_: () => mediaAt(0, [0, 30]).buffered },
@@ -69,7 +71,7 @@ function playerOf(t: TestContext, segment: Partial<VhsSegment> = {}, hook = (opt
   const detach = rivuletVideojs(player, source);
   const request = (more: Partial<Options> = {}) =>
     vhs.xhr({ uri: URI, responseType: "arraybuffer", ...more }, () => {}) as VhsRequest & FakeXhr;
-  return { player, source, detach, request, timeouts };
+  return { player, source, detach, request, timeouts, events };
 }
 
 test("a segment and its init segment come through Rivulet, and a key or a playlist does not", (t) => {
@@ -184,4 +186,13 @@ test("a player is attached once, and loads its segments itself after a detach", 
   installRivuletVideojs({ hook: () => {}, getAllPlayers: () => [player, player] }, source);
   assert.equal(request().isSent, false);
   assert.deepEqual([source.requests.length, source.bypassedBytes], [1, []]);
+});
+
+test("the end of a source and a detach end the prefetching of the stream that played", (t) => {
+  const { source, detach, request, events } = playerOf(t);
+  request();
+  events.dispatchEvent(new Event("dispose"));
+  detach();
+  events.dispatchEvent(new Event("dispose"));
+  assert.deepEqual(source.paused, [PLAYLIST, PLAYLIST]);
 });

@@ -40,6 +40,8 @@ class DashExtension {
   /** The segments whose latest attempt went through Rivulet. */
   readonly #shared = new WeakSet<object>();
   #attached: { readonly source: GuardedSource } | undefined;
+  /** That of the latest segment. A player that was reset has forgotten it. */
+  #playlist: string | undefined;
 
   constructor(player: DashPlayer) {
     this.#player = player;
@@ -65,12 +67,17 @@ class DashExtension {
         source.bypassed(request.bytesLoaded || (response?.byteLength ?? 0));
     };
     this.#player.on?.("fragmentLoadingCompleted", countBypassed);
+    // After `reset`, `destroy` and the next `attachSource`.
+    const pausePrefetch = () => source.pausePrefetch(this.#playlist);
+    this.#player.on?.("streamTeardownComplete", pausePrefetch);
     const stopMeasuring = measureDash(this.#player, source);
     return () => {
       if (this.#attached !== attached) return;
       this.#attached = undefined;
       stopMeasuring();
       this.#player.off?.("fragmentLoadingCompleted", countBypassed);
+      this.#player.off?.("streamTeardownComplete", pausePrefetch);
+      pausePrefetch();
       for (const [load, loadPlainly] of [...this.#loads]) {
         load.drop();
         loadPlainly();
@@ -131,6 +138,7 @@ class DashExtension {
   #sharedRequest(request: DashRequest, { authHeaders }: SegmentSource): RivuletRequestInit | undefined {
     const { url, headers = {}, credentials, timeout } = request;
     const stream = streamOf(this.#player);
+    this.#playlist = stream.playlist;
     const fragment = request.customData.request;
     // A request for a live segment that is not there yet could leave a 404 in the CDN's cache.
     const segments =

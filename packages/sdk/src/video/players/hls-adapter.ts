@@ -7,7 +7,7 @@ import { copying } from "./hls-copy.ts";
 import { throughRivulet } from "./hls-custom-loader.ts";
 import { fetchChanges } from "./hls-fetch-setup.ts";
 import type { HlsLoadOptions, HlsSegmentLoad } from "./hls-loader.ts";
-import { onBufferingPaused } from "./hls-pauses.ts";
+import { onLoadingStopped } from "./hls-pauses.ts";
 import { measureHls } from "./hls-quality.ts";
 import { plainChanges, type RequestChanges, sharedLoad, streamOf } from "./hls-request.ts";
 import { isSupported, leftToPlayer } from "./segment-request.ts";
@@ -42,7 +42,7 @@ export function hlsConfig(current: CurrentSource): RivuletHlsConfig {
       // Unsupported versions have no setter.
       if (line?.hasPeers) Reflect.set(player, "bandwidthEstimate", 8 * line.bytesPerSecond);
     });
-    onBufferingPaused(player, () => source.guard(() => source.pausePrefetch(streamOf(player).playlist)));
+    onLoadingStopped(player, () => source.guard(() => source.pausePrefetch(streamOf(player).playlist)));
   };
   return {
     fLoader: FragmentLoader,

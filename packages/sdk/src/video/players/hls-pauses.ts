@@ -2,18 +2,22 @@ import type Hls from "hls.js";
 import type { Events } from "hls.js";
 
 /**
- * A ManagedMediaSource, as on an iPhone, tells the player when to stop loading, so that the radio can sleep. hls.js then
- * pauses buffering, as a page can too, but has no event for that.
+ * hls.js has no event for `stopLoad` and `pauseBuffering`. It also calls them itself: for a new source, after a fatal error, and
+ * when a ManagedMediaSource, as on an iPhone, wants the radio to sleep.
  */
-export function onBufferingPaused(player: Hls, onPaused: () => void): void {
-  const { pauseBuffering } = player;
-  if (!pauseBuffering) return;
-  player.pauseBuffering = () => {
-    pauseBuffering.call(player);
-    onPaused();
-  };
-  // A request from just before the pause may have reached Rivulet after it.
+export function onLoadingStopped(player: Hls, onStopped: () => void): void {
+  for (const name of ["stopLoad", "pauseBuffering"] as const) {
+    const stop = player[name];
+    if (!stop) continue;
+    player[name] = () => {
+      stop.call(player);
+      onStopped();
+    };
+  }
+  // `destroy` detaches too.
+  player.on("hlsMediaDetaching" as Events.MEDIA_DETACHING, onStopped);
+  // A pause aborts nothing, so a request from just before it may have reached Rivulet after it.
   player.on("hlsFragLoaded" as Events.FRAG_LOADED, () => {
-    if (player.bufferingEnabled === false) onPaused();
+    if (player.bufferingEnabled === false) onStopped();
   });
 }

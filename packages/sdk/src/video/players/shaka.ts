@@ -63,6 +63,9 @@ export function rivuletShaka(
   const quality = guarded.guard(() => new ShakaQuality(player, guarded));
   let isAttached = true;
   let isWarned = false;
+  /** That of the latest segment. A player that unloads may have forgotten it. */
+  let playlist: string | undefined;
+  const pausePrefetch = () => guarded.pausePrefetch(playlist);
 
   const sharedLoad = (
     context: ShakaContext | undefined,
@@ -87,6 +90,7 @@ export function rivuletShaka(
         : { ...streamOf(player), ...placeOf(context), ...targetOf(player, context) },
     });
     if (!init) return undefined;
+    if (!context?.isPreload) playlist = init.playback?.playlist;
     const load = new ShakaSegmentLoad({
       source: guarded,
       shaka,
@@ -132,6 +136,8 @@ export function rivuletShaka(
   schemePlugin.attach();
   engine.registerRequestFilter(onRequest);
   engine.registerResponseFilter(onResponse);
+  // Also for `detach`, `destroy` and the next `load`.
+  player.addEventListener?.("unloading", pausePrefetch);
   ATTACHED.set(engine, true);
   return () => {
     if (!isAttached) return;
@@ -139,6 +145,8 @@ export function rivuletShaka(
     ATTACHED.set(engine, false);
     engine.unregisterRequestFilter(onRequest);
     engine.unregisterResponseFilter(onResponse);
+    player.removeEventListener?.("unloading", pausePrefetch);
+    pausePrefetch();
     schemePlugin.detach();
     quality?.close();
     for (const load of [...loads]) load.handOver("Rivulet was detached.");

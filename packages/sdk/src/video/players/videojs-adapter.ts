@@ -36,19 +36,24 @@ export function attachVideojs(player: VideojsPlayer, current: CurrentSource): ()
   const source = guardedSource(current);
   const extended = hiddenField<Vhs, boolean>();
   let isAttached = true;
+  /** That of the latest segment. */
+  let playlist: string | undefined;
+  const pausePrefetch = () => isAttached && source.pausePrefetch(playlist);
   const extendVhs = () => {
     const tech = player.tech(true) as VideojsTech | undefined;
     const vhs = tech?.vhs;
     if (!vhs || extended.get(vhs)) return;
     extended.set(vhs, true);
     source.measure(tech.el() as HTMLMediaElement, { bitrate: () => playingBitrate(tech) });
+    // With the player, and for `reset` and the next source.
+    vhs.on?.("dispose", pausePrefetch);
     // Not a hook of the player, which would switch the page's global hooks off. Hooks are members of this function.
     vhs.xhr = new Proxy(vhs.xhr, {
       apply(send, _this, [options, callback]: Parameters<Vhs["xhr"]>) {
         const segment = isAttached && source.guard(() => segmentOf(tech, vhs, options));
-        return segment
-          ? requestSegment({ source, segment, send }, options, callback)
-          : send(options, callback);
+        if (!segment) return send(options, callback);
+        playlist = segment.stream?.playlist;
+        return requestSegment({ source, segment, send }, options, callback);
       },
     });
   };
@@ -58,6 +63,7 @@ export function attachVideojs(player: VideojsPlayer, current: CurrentSource): ()
   extend();
   return () => {
     if (!isAttached) return;
+    pausePrefetch();
     isAttached = false;
     ATTACHED.set(player, false);
     for (const type of NEW_SOURCE) player.off(type, extend);

@@ -41,6 +41,7 @@ export interface VideojsCue {
 export interface Vhs {
   /** Runs the page's hooks, then sends the request. */
   xhr: (options: VhsRequestOptions, callback: (error: unknown, request: VhsRequest) => void) => VhsRequest;
+  on?(type: "dispose", listener: () => void): void;
   readonly source_?: { readonly src?: unknown };
   readonly playlistController_?: VhsController;
   /** Its name in Video.js 7. */
