@@ -33,3 +33,19 @@ test("a page that is online again counts as woken", (t) => {
   page.dispatchEvent(new Event("online"));
   assert.deepEqual(engine.types, ["woke"]);
 });
+
+test("a sleep that begins while the engine works is noticed before the next input", (t) => {
+  t.mock.timers.enable({ apis: ["Date", "setTimeout"] });
+  const engine = new ScriptedEngine();
+  let now = 0;
+  const runner = new EngineRunner({ engine, now: () => now, perform: () => undefined });
+  const step = engine.step.bind(engine);
+  t.mock.method(engine, "step").mock.mockImplementationOnce((...given) => {
+    now += 40_000;
+    t.mock.timers.setTime(now);
+    runner.input(UP);
+    return step(...given);
+  });
+  runner.input({ type: "tick" });
+  assert.deepEqual(engine.types, ["tick", "woke", "tracker"]);
+});

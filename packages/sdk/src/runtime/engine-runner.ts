@@ -65,7 +65,7 @@ export class EngineRunner {
   readonly input = (input: Input): void => {
     if (this.#isStopped) return;
     // The engine must learn of a sleep first, or it would time out its peers.
-    if (this.#hasSlept() && input.type !== "woke") this.#queue.push({ type: "woke" });
+    if (!this.#isRunning && this.#hasSlept() && input.type !== "woke") this.#queue.push({ type: "woke" });
     this.#queue.push(input);
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -76,6 +76,7 @@ export class EngineRunner {
           if (this.#isStopped) break;
           this.#perform(effect);
         }
+        if (this.#hasSlept(0)) this.#queue.unshift({ type: "woke" });
       }
     } finally {
       this.#isRunning = false;
@@ -96,12 +97,12 @@ export class EngineRunner {
 
   /**
    * True once after the machine has slept or the browser has frozen the page. Either the timer is overdue then, or `now`
-   * has stopped while the wall clock ran.
+   * has stopped while the wall clock ran. `idleUntil` is 0 after a step, which waits for no timer.
    */
-  #hasSlept(): boolean {
+  #hasSlept(idleUntil = this.#timerAt): boolean {
     const { at, date } = this.#checked;
     this.#checked = { at: this.#now(), date: Date.now() };
-    const awakeMs = Math.max(0, Math.min(this.#checked.at, this.#timerAt) - at);
+    const awakeMs = Math.max(0, Math.min(this.#checked.at, idleUntil) - at);
     return this.#checked.date - date - awakeMs > SLEPT_MS;
   }
 
