@@ -176,7 +176,7 @@ test("a lost connection is redialled immediately, unless its peer left", () => {
     for (let after = 0; ; after += 1000) {
       const effects = stage.input({ type: "candidates", content, candidates, intervalMs: 1000 });
       if (of(effects, "dial").length > 0) return after;
-      stage.wait(1000);
+      if (of(stage.wait(1000), "dial").length > 0) return after + 1000;
     }
   };
   const lost = { type: "disconnected", peer } as const;

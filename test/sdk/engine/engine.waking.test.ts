@@ -97,13 +97,45 @@ test("a lost peer is redialled with exponential backoff", () => {
   const pauses: number[] = [];
   for (let since = stage.now; pauses.length < 6; ) {
     const found = { ...answer, candidates: [{ peer: GONE, complete: true }] };
-    if (dialled(stage.input(found)).length === 0) {
-      stage.wait(1000);
-      continue;
-    }
+    if (dialled(stage.input(found)).length === 0 && dialled(stage.wait(1000)).length === 0) continue;
     pauses.push((stage.now - since) / 1000);
     stage.input({ type: "disconnected", peer: GONE });
     since = stage.now;
   }
   assert.deepEqual(pauses, [0, 2, 4, 8, 16, 30]);
+});
+
+test("an offer replaces our dial that a sleeping peer has left unanswered, unless the two offers crossed", () => {
+  const stage = new Stage();
+  const sleeper = peerNo(900);
+  stage.input(UP);
+  stage.add();
+  assert.deepEqual(dialled(stage.input({ ...answer, candidates: [{ peer: sleeper, complete: true }] })), [
+    sleeper,
+  ]);
+  const offered = { type: "offered", peer: sleeper, content } as const;
+  assert.equal(of(stage.input(offered), "refuse").length, 1);
+  stage.wait(5000);
+  assert.equal(of(stage.input(offered), "accept").length, 1);
+});
+
+test("after a sleep, a dial that fails is followed by an announce, which lists its peer again", () => {
+  const stage = asleep();
+  stage.input({ type: "woke" });
+  stage.wait(1000);
+  stage.wait(1000);
+  assert.ok(dialled(stage.input(answer)).includes(GONE));
+  stage.input({ type: "disconnected", peer: GONE });
+  assert.equal(of(stage.wait(1000), "announce").length, 1);
+});
+
+test("a peer that was listed during its backoff is dialled when that ends, without another input", () => {
+  const stage = new Stage();
+  stage.input(UP);
+  stage.add();
+  stage.meet(GONE);
+  stage.input({ type: "disconnected", peer: GONE });
+  stage.wait(500);
+  assert.deepEqual(dialled(stage.input({ ...answer, candidates: [{ peer: GONE, complete: true }] })), []);
+  assert.deepEqual(dialled(stage.wait(2000)), [GONE]);
 });

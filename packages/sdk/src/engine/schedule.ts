@@ -33,7 +33,7 @@ export function runDueWork(state: EngineState, isRoutine: boolean): number {
   );
 }
 
-/** Some changes have no timer, such as the end of a backoff. During a transfer they are noticed within this time. */
+/** Some changes have no timer. During a transfer they are noticed within this time. */
 const MAINTAIN_EVERY_MS = 100;
 
 /** Dials and announces. Skipped for most routine inputs, which come thousands of times a second and affect neither. */
@@ -53,6 +53,7 @@ function maintainSwarm(state: EngineState, isRoutine: boolean): void {
   state.swarmMaintainedAt = now;
   state.swarmAt = Math.min(
     state.membership.wakeAt,
+    state.membership.redialAt(now),
     state.announcer.wakeAt,
     state.probe.wakeAt,
     fileSwarmsWakeAt(state),

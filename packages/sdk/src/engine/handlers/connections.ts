@@ -96,7 +96,11 @@ export function onDisconnected(state: EngineState, id: PeerId, why: string): voi
   state.replan = true;
   state.rechoke = true;
   state.suggestSoon = true;
-  if (!peer) return;
+  if (!peer) {
+    // The tracker has to list the peer of a failed dial again.
+    if (state.now < state.awakeUntil) announceAllBy(state, state.now + second);
+    return;
+  }
   state.peers.delete(id);
   state.waiting.delete(peer);
   for (const { content, have } of peer.remotes)

@@ -268,9 +268,6 @@ function receiveSignal(
   state.effects.push({ type: "introduced", from, content, dial, signal });
 }
 
-/** Glare, where two peers dial each other simultaneously, shows within this time. */
-const CROSSING_MS = 5 * second;
-
 /** A peer offers a connection. We accept if a slot is free, or can be freed for a newcomer or a nearby peer. */
 export function onOffered(state: EngineState, input: Extract<Input, { type: "offered" }>): void {
   const { peer: id, content, dial } = input;

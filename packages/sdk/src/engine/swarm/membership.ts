@@ -47,6 +47,8 @@ const FIRST_BACKOFF_MS = 1 * second;
 /** Offers that arrive this soon after a sleep may have waited through it. Their dials end this long after it at the latest. */
 const STALE_OFFER_MS = 1 * second;
 const STALE_DIAL_MS = 3 * second;
+/** Glare, where two peers dial each other simultaneously, shows within this time. */
+export const CROSSING_MS = 5 * second;
 /** After a sleep, a network may take this long to come back. */
 export const AWAKE_MS = 20 * second;
 
@@ -223,7 +225,8 @@ export class Membership {
     if (this.#banned(peer, via, now) || this.#connected.has(peer)) return "no";
     const dial = this.#dials.get(peer);
     // Glare: when two peers dial each other, both must drop the same dial. The offer of the lower id wins.
-    if (dial?.ours && this.#self < peer) return "no";
+    // An older dial of ours is no glare: its offer or answer was lost, as while the peer slept.
+    if (dial?.ours && this.#self < peer && now < dial.since + CROSSING_MS) return "no";
     const { maxConnections } = this.#options;
     const near = dial?.near || (this.#comesFromNear(offer) && this.#freeNearSlots(maxConnections) > 0);
     const mayUseReserved = near || (plays && !via) || (degree !== undefined && degree < NEWCOMER_DEGREE);
@@ -293,6 +296,13 @@ export class Membership {
   get wakeAt(): number {
     let at = Number.POSITIVE_INFINITY;
     for (const dial of this.#dials.values()) at = Math.min(at, this.#timeoutAt(dial));
+    return at;
+  }
+
+  /** When the next backoff ends in a swarm that has nobody else to dial. */
+  redialAt(now: number): number {
+    let at = Number.POSITIVE_INFINITY;
+    for (const until of this.#nobodyUntil.values()) if (until > now) at = Math.min(at, until);
     return at;
   }
 
