@@ -67,3 +67,15 @@ test("the start takes half of the player's timeout at most, and each wait uses s
   assert.equal(segmentBudgetMs(later(later(playback, 4000), 1)), 0);
   assert.deepEqual(later({ dueInMs: 60_000 }, 1000), { dueInMs: 59_000 });
 });
+
+test("a player at its buffer target loads the engine, if that takes a third of the buffer at most", () => {
+  const loads = (dueInMs: number, bodyMs: number, targetMs?: number) =>
+    dueInMs > engineBufferMs(engineLoadMs(75_000, bodyMs), { dueInMs, targetMs, durationMs: 2000 });
+  assert.equal(loads(4000, 300, 4000), true);
+  assert.equal(loads(2500, 300, 4000), false, "the buffer can still grow");
+  assert.equal(loads(4000, 600, 4000), false, "the link has no room");
+  assert.deepEqual(
+    [loads(4000, 300), loads(4000, 300, 30_000), loads(9000, 300, 30_000)],
+    [false, false, true],
+  );
+});

@@ -85,7 +85,7 @@ export class SimPlayer {
   #rendition = 0;
   #engine: "absent" | "loading" | "running" = "absent";
   /** The buffer from which the engine loads, and what waits for it. */
-  #aheadMs = 0;
+  #engineLoadMs = 0;
   readonly #waiting: (() => void)[] = [];
   #isStopped = false;
   /** When playback reaches the end of the buffer; undefined before it starts. */
@@ -182,7 +182,8 @@ export class SimPlayer {
         else this.#load(resource, dueInMs(), targetMs);
       });
     };
-    const isAhead = playback.dueInMs > this.#aheadMs;
+    const buffering = { ...playback, targetMs, durationMs: ladder.segmentMs };
+    const isAhead = playback.dueInMs > engineBufferMs(this.#engineLoadMs, buffering);
     if (isAhead) this.#loadEngine();
     if (!isAhead || this.#engine !== "loading") return begin();
     this.#waiting.push(begin);
@@ -215,7 +216,7 @@ export class SimPlayer {
     this.#totals.unlistedBytes += bytes;
     const before = this.host.originBytes;
     const abort = this.host.fetchPlainly(bytes, () => {
-      if (this.#options.sharesOrigin) this.#aheadMs = engineBufferMs(bytes, this.#queue.now - since);
+      if (this.#options.sharesOrigin) this.#engineLoadMs = engineLoadMs(bytes, this.#queue.now - since);
       if (this.#engine === "running") keep();
       else this.#waiting.push(keep);
       this.#append(bytes);

@@ -1,4 +1,10 @@
-import { engineBufferMs, fixedWaitMs, LAZY_START_MS, startTimeoutMs } from "../client/deadlines.ts";
+import {
+  engineBufferMs,
+  engineLoadMs,
+  fixedWaitMs,
+  LAZY_START_MS,
+  startTimeoutMs,
+} from "../client/deadlines.ts";
 import { debugSetting } from "../client/debug/debug-log.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { pageStorage } from "../client/page-storage.ts";
@@ -22,9 +28,10 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   hasConsent = false;
   readonly #started = deferred();
   readonly #woken = deferred();
-  /** A player has more than this buffered, so that loading the engine does not stall it. */
+  /** A player has so much buffered that loading the engine does not stall it. */
   readonly #ahead = deferred();
-  #aheadMs = 0;
+  /** How long that would take the segments' origin. */
+  #engineLoadMs = 0;
   /** Rejects where the browser or the options let the page share nothing. */
   #checked: Promise<unknown> | undefined;
   #spilling: Promise<Spill> | undefined;
@@ -95,7 +102,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       this.waiting?.played(url, segment);
       this.hasPlayer = true;
       // An engine that is only starting has no peers, so nothing that playback waits for waits for it.
-      if (this.#isLazy && playback.dueInMs <= this.#aheadMs) return false;
+      if (this.#isLazy && playback.dueInMs <= engineBufferMs(this.#engineLoadMs, playback)) return false;
       this.#ahead.resolve();
       if (!(await this.#wantsEngine(waitMs / 2))) return false;
     }
@@ -117,7 +124,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     if (!this.hasConsent) return;
     // Scripts from another host take nothing from a full origin, and only the engine can relieve that.
     if (this.scriptUrl?.startsWith(`${parseUrl(url, "")?.origin}/`))
-      this.#aheadMs = engineBufferMs(bytes.byteLength, details.timing?.bodyMs ?? 0);
+      this.#engineLoadMs = engineLoadMs(bytes.byteLength, details.timing?.bodyMs ?? 0);
     this.#count("too-early", this.held.add(url, bytes, details, this.#spill));
     this.onHeld?.();
   }
