@@ -139,3 +139,14 @@ test("a peer that was listed during its backoff is dialled when that ends, witho
   assert.deepEqual(dialled(stage.input({ ...answer, candidates: [{ peer: GONE, complete: true }] })), []);
   assert.deepEqual(dialled(stage.wait(2000)), [GONE]);
 });
+
+test("an offer that a busy machine reads seconds after its sleep also blocks its peer for 3 s only", () => {
+  const stage = new Stage();
+  stage.input(UP);
+  stage.add();
+  stage.input({ type: "woke" });
+  stage.wait(4000);
+  stage.input({ type: "offered", peer: GONE, content });
+  assert.equal(of(stage.wait(2999), "disconnect").length, 0);
+  assert.equal(of(stage.wait(1), "disconnect").length, 1);
+});

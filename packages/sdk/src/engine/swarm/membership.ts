@@ -44,8 +44,9 @@ const PASSIVE_PER_ACTIVE = 6;
 
 /** The first backoff after a working connection was lost. */
 const FIRST_BACKOFF_MS = 1 * second;
-/** Offers that arrive this soon after a sleep may have waited through it. Their dials end this long after it at the latest. */
-const STALE_OFFER_MS = 1 * second;
+/** Offers that arrive this soon after a sleep may have waited through it: a machine that wakes is busy. */
+const STALE_OFFER_MS = 5 * second;
+/** Their dials, and those from before the sleep, get this long. */
 const STALE_DIAL_MS = 3 * second;
 /** Glare, where two peers dial each other simultaneously, shows within this time. */
 export const CROSSING_MS = 5 * second;
@@ -309,7 +310,7 @@ export class Membership {
   #timeoutAt({ since, ours }: Dial): number {
     const timeoutAt = since + this.#options.dialTimeoutMs;
     const mayBeStale = since < this.#wokeAt + (ours ? 0 : STALE_OFFER_MS);
-    return mayBeStale ? Math.min(timeoutAt, this.#wokeAt + STALE_DIAL_MS) : timeoutAt;
+    return mayBeStale ? Math.min(timeoutAt, Math.max(since, this.#wokeAt) + STALE_DIAL_MS) : timeoutAt;
   }
 
   /** How many slots for nearby peers are free, out of this many connections. */
