@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FileDeadlines } from "#sdk/client/deadlines.ts";
+import { engineBufferMs, engineLoadMs, FileDeadlines, later } from "#sdk/client/deadlines.ts";
 import { DEFAULTS } from "#sdk/client/options.ts";
 import { setupWaitMs } from "#sdk/client/setup-wait.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
+import { segmentBudgetMs, segmentLateMs } from "#sdk/engine/transfer/segment-deadline.ts";
 
 const fileDeadline = (options: ConstructorParameters<typeof FileDeadlines>[0], now: number) =>
   new FileDeadlines(options, 0).next(now);

@@ -1,5 +1,5 @@
 import { second } from "#sdk/base/time.ts";
-import { engineBufferMs, LAZY_START_MS, later } from "#sdk/client/deadlines.ts";
+import { engineBufferMs, engineLoadMs, LAZY_START_MS, later } from "#sdk/client/deadlines.ts";
 import { PlayedTrack } from "#sdk/client/segments/playing.ts";
 import { SegmentHistory } from "#sdk/client/segments/segment-history.ts";
 import { type Predictor, SegmentPredictor } from "#sdk/client/segments/segment-predictor.ts";

@@ -41,13 +41,13 @@ export class SegmentHistory {
     now: number,
   ): { readonly facts: SegmentFacts; took(ms: number, bytes?: number): void } {
     const { swarm, originAlone } = this.#bandwidth;
-    const { lengthBytes, dueInMs, bytes, partMs, durationMs, targetMs, live } = segment;
+    const { lengthBytes, dueInMs, timeoutMs, bytes, partMs, durationMs, targetMs, live } = segment;
     const originRate = origin?.bytesPerSecond ?? Number.POSITIVE_INFINITY;
     const isVideo = bytes === undefined && !SMALL_TRACK.test(segment.group ?? "");
     const ramp = isVideo ? this.#videoRamp : this.#audioRamp;
     const aloneMs = (lengthBytes * second) / (originAlone || originRate);
     const facts: SegmentFacts = {
-      ...{ lengthBytes, dueInMs, bytes, partMs, durationMs, targetMs, live },
+      ...{ lengthBytes, dueInMs, timeoutMs, bytes, partMs, durationMs, targetMs, live },
       isVideo,
       count: this.#count,
       earlyMs: LATENESS_WEIGHT * this.#lateMs,

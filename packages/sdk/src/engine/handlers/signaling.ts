@@ -14,7 +14,7 @@ import {
   send,
   swarmsOf,
 } from "../state.ts";
-import { NEWCOMER_DEGREE } from "../swarm/membership.ts";
+import { CROSSING_MS, NEWCOMER_DEGREE } from "../swarm/membership.ts";
 import { liveAudienceSize } from "./audience.ts";
 import { disconnect, strike } from "./connections.ts";
 import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";

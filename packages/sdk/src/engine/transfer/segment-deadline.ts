@@ -65,16 +65,20 @@ const STALL_MS = 4 * second;
 /** An origin request that starts within the budget may end this much after it. */
 const MAX_OVERRUN_MS = 1 * second;
 
+type PlayerLimits = Pick<SegmentFacts, "dueInMs" | "timeoutMs">;
+
 /** How long a segment may take at most, the origin's part included. The buffer floor may allow less. */
-export function segmentBudgetMs({ dueInMs }: Pick<SegmentFacts, "dueInMs">): number {
+export function segmentBudgetMs({ dueInMs, timeoutMs = Number.POSITIVE_INFINITY }: PlayerLimits): number {
   const reserveMs = Math.max(MIN_RESERVE_MS, Math.min(SHORT_RESERVE_MS, dueInMs / 2), dueInMs / 3);
-  return Math.max(0, Math.min(MAX_WAIT_MS, dueInMs - reserveMs));
+  const beforeTimeoutMs = Math.max(timeoutMs / 2, timeoutMs - MAX_OVERRUN_MS);
+  return Math.max(0, Math.min(MAX_WAIT_MS, dueInMs - reserveMs, beforeTimeoutMs));
 }
 
 /** After this time a segment is late, and its player sees its progress, so that it can switch down. */
-export function segmentLateMs(segment: Pick<SegmentFacts, "dueInMs">): number {
-  const budgetMs = segmentBudgetMs(segment);
-  return budgetMs + Math.min(MAX_OVERRUN_MS, (segment.dueInMs - budgetMs) / 2);
+export function segmentLateMs(limits: PlayerLimits): number {
+  const budgetMs = segmentBudgetMs(limits);
+  const { dueInMs, timeoutMs = dueInMs } = limits;
+  return budgetMs + Math.min(MAX_OVERRUN_MS, (Math.min(dueInMs, timeoutMs) - budgetMs) / 2);
 }
 
 // The fallback
@@ -165,12 +169,15 @@ const MIN_JOINING_BUFFER_MS = 2 * second;
 /** How long pieces that are on their way from peers stay with them, even if they are overdue, by the audience's size. */
 function fullOriginWaits(segment: SegmentFacts): Partial<Record<"small" | "large", number>> {
   const { lengthBytes, dueInMs, durationMs = 0, live, partMs, origin, aloneMs, peersMs } = segment;
+  const { timeoutMs = Number.POSITIVE_INFINITY } = segment;
   const budgetMs = segmentBudgetMs(segment);
   if (!segment.isVideo || budgetMs === 0) return {};
   const originMs = (lengthBytes * second) / (origin?.bytesPerSecond ?? Number.POSITIVE_INFINITY);
   const keepsUp = (ms: number) => ms < KEEPS_UP_SHARE * durationMs;
   const isOriginSlow = originMs > Math.max(SLOW_ORIGIN_MS, PEERS_SHARE * peersMs) && segment.isSharing;
-  const sparingMs = Math.min(MAX_WAIT_MS, Math.max(budgetMs, originMs));
+  // Peers send their part meanwhile, so a slow origin has less than the whole segment left to deliver before the timeout.
+  const beforeTimeoutMs = Math.max(timeoutMs / 2, timeoutMs - originMs);
+  const sparingMs = Math.min(MAX_WAIT_MS, beforeTimeoutMs, Math.max(budgetMs, originMs));
   const isOriginBehind = isOriginSlow && !keepsUp(aloneMs);
   if (isOriginBehind) return { small: sparingMs };
 

@@ -1,6 +1,7 @@
 /** What the page knows when its player requests a segment. The first fields are those of `Playback`. */
 export interface SegmentFacts {
   readonly dueInMs: number;
+  readonly timeoutMs?: number | undefined;
   readonly bytes?: number | undefined;
   readonly partMs?: number | undefined;
   readonly durationMs?: number | undefined;
