@@ -1,7 +1,13 @@
 import type { Audience } from "#sdk/engine/transfer/segment-deadline.ts";
 import type { SegmentFacts } from "#sdk/engine/transfer/segment-facts.ts";
 
-export const SMALL_AUDIENCE: Audience = { size: "small", watchedMs: 0, uploadBytesPerSecond: 0 };
+export const SMALL_AUDIENCE: Audience = {
+  size: "small",
+  watchedMs: 0,
+  sinceFallbackMs: Number.POSITIVE_INFINITY,
+  uplinkBytesPerSecond: 0,
+  uploadBytesPerSecond: 0,
+};
 
 /** A video segment of a viewer who has no buffer floor, and has measured nothing. */
 export function segmentFacts(facts: Partial<SegmentFacts>): SegmentFacts {

@@ -170,6 +170,8 @@ export interface OpenContent {
   lateAt?: number;
   /** See `onOriginCancelled`. */
   turnBackoffMs?: number;
+  /** When peers last missed a segment's deadline. */
+  fellBackAt?: number;
   /** When the player requested its first segment. */
   firstSegmentAt?: number;
   /** The size that the deadlines of its segments assume. */

@@ -20,10 +20,12 @@ export function liveAudienceSize(state: EngineState, open: OpenContent): Audienc
 }
 
 export function audienceOf(state: EngineState, open: OpenContent): Audience {
-  const { now, peers } = state;
+  const { now, peers, uplink, uploadAllowed } = state;
   return {
     size: liveAudienceSize(state, open),
     watchedMs: now - (open.firstSegmentAt ?? now),
+    sinceFallbackMs: now - (open.fellBackAt ?? Number.NEGATIVE_INFINITY),
+    uplinkBytesPerSecond: uploadAllowed ? Math.min(uplink.allowance, state.uploadBytesPerSecond) : 0,
     uploadBytesPerSecond: uploadRate(peers.values(), now),
   };
 }

@@ -9,6 +9,7 @@ import { type EngineState, type OpenContent, send } from "../state.ts";
 import { blockOf, blocksOf } from "../transfer/expected-blocks.ts";
 import type { OriginRun } from "../transfer/origin-plan.ts";
 import { blockTurnsMs, isRush } from "../transfer/segment-deadline.ts";
+import type { ContentTransfer } from "../transfer/transfer.ts";
 import { audienceOf, isLargeAudience, liveAudienceSize } from "./audience.ts";
 import { isFollower, isSource, SOURCE_MS } from "./sources.ts";
 
@@ -100,6 +101,18 @@ export function onSegmentPiece(
   if (peer.mayPromise(state.now)) expected.progressed(blockOf(geometry, piece), peer.id, state.now);
 }
 
+/**
+ * True for a fallback within a block of a live segment that is left to other viewers. A slow link falls back long before its turn. Its
+ * promise would keep faster viewers from fetching a block that it cannot pass on in time.
+ */
+export function isOutOfTurn(
+  { geometry, expected }: ContentTransfer,
+  { first }: OriginRun,
+  now: number,
+): boolean {
+  return geometry.isBroadcast && now < expected.until(blockOf(geometry, first));
+}
+
 /** A shorter wait says nothing about the peers: their own origin request may not have been answered yet. */
 const MIN_PROMISE_MS = second / 4;
 
@@ -107,8 +120,11 @@ const MIN_PROMISE_MS = second / 4;
 export function onSegmentFallback(state: EngineState, open: OpenContent, run: OriginRun): void {
   const { now, peers } = state;
   const { content, geometry, wants, availability, expected } = open.transfer;
-  const { resource, first, takenOver } = run;
-  for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
+  const { resource, first, takenOver, isEarly, reason } = run;
+  if (!isOutOfTurn(open.transfer, run, now))
+    for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
+  if (isEarly) return;
+  if (reason === "deadline" || reason === "takeover") open.fellBackAt = now;
   const waited = wants.ofResource(resource).find(({ since }) => now >= since + MIN_PROMISE_MS);
   if (!waited || availability.of(first) > 0 || isRush(audienceOf(state, open))) return;
   const promisedBy = expected.promisedBy(blockOf(geometry, first));

@@ -13,6 +13,10 @@ export interface OriginFetch {
   readonly at: number;
   /** It was assigned to another peer. */
   readonly takenOver: boolean;
+  /** It catches up, and so goes on although peers have its pieces; see `Deadline.catchUp`. */
+  readonly isEarly?: boolean;
+  /** Peers are not told of it, and so do not wait for it. */
+  readonly isUnpromised?: boolean;
   /**
    * The pieces that the plan commits to. For a long request only the next few, so that peers can take over the rest.
    */

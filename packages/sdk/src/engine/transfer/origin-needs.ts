@@ -1,5 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { catchUp } from "./catch-up.ts";
 import { type DuePiece, type DueWindow, fallbackTimes } from "./deadlines.ts";
 import {
   type ExpectedSource,
@@ -26,6 +27,8 @@ export interface OriginNeeds {
   readonly needs: ReadonlyMap<number, Need>;
   /** Those of them that are assigned to another peer. */
   readonly takenOver: ReadonlySet<number>;
+  /** Those that are not overdue, and are requested to catch up. */
+  readonly early: ReadonlySet<number>;
   /** Due pieces that a known peer could send, given more time. */
   readonly withPeerSource: ReadonlySet<number>;
   /** Pieces of running origin requests that peers will send instead. */
@@ -108,15 +111,17 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     due,
     (at) => dueSources[at] === "downloading" || dueSources[at] === "peer-fetching",
   );
-  const unclaimed = new Set(
-    due.flatMap(({ piece, window }, at) =>
-      dueSources[at] === "downloading" || origin.covering(piece) ? [] : window,
-    ),
+  const open = due.filter(({ piece }, at) => dueSources[at] !== "downloading" && !origin.covering(piece));
+  const unclaimed = new Set(open.map(({ window }) => window));
+  const early = catchUp(
+    transfer,
+    context,
+    open.map(({ piece }) => piece),
   );
   /** When a piece would arrive if it were requested from the origin now. */
   const originAt =
     now + (context.originSpeed?.responseMs ?? 0) + origin.deliveryMs(origin.pendingBytes, context);
-  let wakeAt = Number.POSITIVE_INFINITY;
+  let { wakeAt } = early;
   let aheadBytes = 0;
   const peerRate = sources.bytesPerSecond;
   for (const [at, one] of due.entries()) {
@@ -138,6 +143,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       // Pieces are not requested from peers that would be late, so waiting would gain nothing.
       if (!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)) requestAt = now;
     }
+    if (early.pieces.has(piece)) requestAt = now;
     const sparedUntil = originSparedUntil(one.window, chunkAt);
     requestAt = Math.max(requestAt, sparedUntil);
     const soon = requestAt - COALESCE_MS <= now;
@@ -150,7 +156,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
         (!late && (source === "on-peer" || source === "downloading"));
       // If two peers have just started the same origin request, one cancels while that costs nothing.
       const yields = source === "peer-fetching" && requestAt > now && sources.yields(piece);
-      if (!yields && (!certain || soon)) continue;
+      if (running.isEarly || (!yields && (!certain || soon))) continue;
       cancellable.add(piece);
       // Once cancelled, it has to fall back in time again.
       wakeAt = Math.min(wakeAt, requestAt);
@@ -179,7 +185,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     }
     aheadBytes += length;
   }
-  return { needs, takenOver, withPeerSource, cancellable, wakeAt };
+  return { needs, takenOver, early: early.pieces, withPeerSource, cancellable, wakeAt };
 }
 
 /** The first backup takes over at most this long before the deadline. */

@@ -20,6 +20,8 @@ export interface OriginRun {
   readonly whole: boolean;
   /** Its first piece is assigned to another peer. */
   readonly takenOver: boolean;
+  /** See `OriginFetch`. */
+  readonly isEarly: boolean;
   /** Connected peers have all its pieces. */
   readonly isOnPeers: boolean;
   readonly reason: OriginReason;
@@ -159,7 +161,10 @@ function sharedRunBytes(
 }
 
 /** The ranges to request, earliest deadline first. Adjacent needed pieces of one resource form one range. */
-function originRuns(input: OriginPlanInput, { needs, takenOver, withPeerSource }: OriginNeeds): OriginRun[] {
+function originRuns(
+  input: OriginPlanInput,
+  { needs, takenOver, early, withPeerSource }: OriginNeeds,
+): OriginRun[] {
   const { transfer, context, due } = input;
   const { geometry, origin, options, wants } = transfer;
   const runs: OriginRun[] = [];
@@ -234,6 +239,7 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, withPeerSource }
       limit,
       whole,
       takenOver: takenOver.has(piece),
+      isEarly: early.has(piece),
       isOnPeers,
       reason: originReason(input, { piece, window }),
     });

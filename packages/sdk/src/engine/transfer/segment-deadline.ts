@@ -14,7 +14,10 @@ export interface Audience {
   readonly size: "small" | "large" | "pending";
   /** The time since this viewer's first segment. */
   readonly watchedMs: number;
-  /** What this viewer uploads now. */
+  /** The time since peers last missed one of its deadlines. */
+  readonly sinceFallbackMs: number;
+  /** What it may upload, as far as a limit is known, and what it uploads now. */
+  readonly uplinkBytesPerSecond: number;
   readonly uploadBytesPerSecond: number;
 }
 
@@ -50,7 +53,19 @@ export function segmentDeadline(segment: SegmentFacts, audience: Audience): Dead
     stallMs: STALL_MS,
     ...(segment.live && { coalesceMs: LIVE_COALESCE_MS }),
     peersFirstMs,
-    turnsMs: Math.min(MAX_TURNS_MS, Math.max(0, beyond.large ?? beyond.small ?? firstByteMs) / 2),
+    catchUp:
+      catchesUp(segment, audience) && waitMs > 0
+        ? { fromMs: CATCH_UP_FROM * waitMs, untilMs: CATCH_UP_UNTIL * waitMs }
+        : undefined,
+    turnsMs: Math.min(
+      MAX_TURNS_MS,
+      Math.max(
+        0,
+        beyond.large ??
+          beyond.small ??
+          firstByteMs / (partMs === undefined && audience.size === "large" ? 5 : 1),
+      ) / 2,
+    ),
   };
 }
 
@@ -112,10 +127,33 @@ export function isRush({ size, watchedMs }: Audience): boolean {
   return size === "large" && watchedMs < RUSH_MS;
 }
 
+// Catching up
+
+/** Peers count as late for this long after a fallback. */
+const LATE_PEERS_MS = 20 * second;
+/** An uplink that carries this many copies of the stream passes a piece on to several neighbours in time. */
+const RELAY_COPIES = 2.3;
+/** Shares of the segment's wait. */
+const CATCH_UP_FROM = 0.1;
+const CATCH_UP_UNTIL = 0.8;
+
+/**
+ * Where a live segment spreads too slowly, neighbours all fall back at their deadlines, too late to help each other. A viewer with a fast
+ * uplink therefore fetches early what it is about to miss: the same origin bytes then serve its neighbours too.
+ */
+function catchesUp(
+  { live, isVideo, partMs, lengthBytes, durationMs }: SegmentFacts,
+  audience: Audience,
+): boolean {
+  if (!live || !isVideo || partMs !== undefined || !durationMs || audience.size !== "large") return false;
+  const copies = (audience.uplinkBytesPerSecond * durationMs) / second / lengthBytes;
+  return audience.sinceFallbackMs < LATE_PEERS_MS && copies > RELAY_COPIES;
+}
+
 // The blocks of a live segment
 
 /** A block is uploaded about this often before other viewers relay it. */
-const UPLOADS_PER_BLOCK = 2;
+const UPLOADS_PER_BLOCK = { small: 1.5, large: 4 };
 /** A viewer fetches as many blocks immediately as its uplink passes on in this share of the time until its fallback. */
 const HEAD_START_SHARE = 0.15;
 /** In a large audience, one viewer in this many does not wait for an `expecting` frame. */
@@ -148,7 +186,8 @@ export function blockTurnsMs(
       ? turnsMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
       : Math.min(turnsMs, backoffMs);
   const headStartMs = HEAD_START_SHARE * Math.max(0, firstByteMs);
-  const passedOnMs = (at: number) => ((1 + UPLOADS_PER_BLOCK * at) * uploadMs) / blocks;
+  const uploads = UPLOADS_PER_BLOCK[isLarge ? "large" : "small"];
+  const passedOnMs = (at: number) => ((1 + uploads * at) * uploadMs) / blocks;
   return Array.from({ length: blocks }, drawWaitMs)
     .sort((a, b) => a - b)
     .map((waitMs, at) => waitMs + Math.max(0, passedOnMs(at) - headStartMs));

@@ -98,6 +98,10 @@ export class Wants {
     return this.size > this.#playing;
   }
 
+  get active(): Iterable<ActiveWant> {
+    return this.#wants.values();
+  }
+
   /** The want that was added last. */
   get newest(): ActiveWant | undefined {
     return [...this.#wants.values()].at(-1);
