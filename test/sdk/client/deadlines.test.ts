@@ -75,6 +75,7 @@ test("a player at its buffer target loads the engine, if that takes a third of t
   assert.equal(loads(4000, 300, 4000), true);
   assert.equal(loads(2500, 300, 4000), false, "the buffer can still grow");
   assert.equal(loads(4000, 600, 4000), false, "the link has no room");
+  assert.equal(loads(8000, 600, 8000), false, "nor with a longer buffer");
   assert.deepEqual(
     [loads(4000, 300), loads(4000, 300, 30_000), loads(9000, 300, 30_000)],
     [false, false, true],

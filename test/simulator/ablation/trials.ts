@@ -73,6 +73,8 @@ export const TRIALS = {
   "hd-ten": (seed) => event(seed, 10, { ...HD_CDN, seconds: 60 }),
   "hd-crowd": (seed, scale) => event(seed, 100 * scale, { ...HD_CDN, seconds: 50 }),
   "hd-mixed": (seed, scale) => event(seed, 100 * scale, { ...HD_CDN, homes: "mixed", seconds: 60 }),
+  "short-mixed": (seed, scale) =>
+    event(seed, 40 * scale, { ...HD_CDN, homes: "mixed", segmentSeconds: 2, seconds: 50 }),
 } satisfies Record<string, (seed: number, scale: number) => Costs>;
 
 export type TrialName = keyof typeof TRIALS;

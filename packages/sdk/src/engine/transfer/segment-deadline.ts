@@ -22,49 +22,41 @@ export interface Audience {
 }
 
 export function segmentDeadline(segment: SegmentFacts, audience: Audience): Deadline {
-  const { lengthBytes, bytes = lengthBytes, origin, partMs } = segment;
-  const earlier = { ...segment, dueInMs: Math.max(0, segment.dueInMs - segment.earlyMs) };
-  const budgetMs =
-    segment.live && isRush(audience)
-      ? segmentBudgetMs(earlier)
-      : Math.min(segmentBudgetMs(earlier), segment.floorBudgetMs);
+  const { lengthBytes, bytes = lengthBytes, origin, live } = segment;
 
-  // The segment waits until the origin can just deliver the rest within the budget.
+  // 1. The budget keeps a reserve of the buffer, the buffer floor and the player's timeout.
+  const earlier = { ...segment, dueInMs: Math.max(0, segment.dueInMs - segment.earlyMs) };
+  const floorBudgetMs = live && isRush(audience) ? Number.POSITIVE_INFINITY : segment.floorBudgetMs;
+  const budgetMs = Math.min(segmentBudgetMs(earlier), floorBudgetMs);
+
+  // 2. The segment waits until the origin can just deliver the rest within the budget. Below 0, its first bytes are overdue.
   const bytesPerSecond =
     origin?.bytesPerSecond ?? segment.assumedBytesPerSecond ?? UNMEASURED_BYTES_PER_SECOND;
   const minBytesPerSecond = bytesPerSecond / (isShort(earlier) ? SHORT_BUFFER_MARGIN : ORIGIN_MARGIN);
   const responseMs = Math.max(0, (origin?.firstByteMs ?? 0) - ORIGIN_LEAD_MS);
-  const fallbackMs = responseMs + (Math.min(bytes, lengthBytes) * second) / minBytesPerSecond;
-  // Below 0 the first bytes are overdue. Otherwise the last ones would wait for peers until after the budget.
-  const waitMs = budgetMs - fallbackMs;
+  const waitMs = budgetMs - (responseMs + (Math.min(bytes, lengthBytes) * second) / minBytesPerSecond);
 
-  // An LL-HLS part has little time to spread. Those who upload the most fall back first, and so serve their followers too.
-  const copies = segment.live && partMs ? (audience.uploadBytesPerSecond * partMs) / second / lengthBytes : 0;
-  const firstByteMs = waitMs / (1 + copies / 2);
+  // 3. A viewer who serves others falls back earlier.
+  const firstByteMs = waitMs / (1 + partCopies(segment, audience) / 2);
+  const catchUp = { fromMs: CATCH_UP_FROM * waitMs, untilMs: CATCH_UP_UNTIL * waitMs };
 
-  const beyond = fullOriginWaits(segment);
-  const peersFirstMs = audience.size === "small" ? beyond.small : (beyond.large ?? beyond.small);
+  // 4. A full origin is spared for longer.
+  const peersFirst = fullOriginWaits(segment);
+  const longestMs = peersFirst.large ?? peersFirst.small;
+
   return {
     firstByteMs,
-    discoveryTimeoutMs: Math.max(0, Math.min(waitMs, segment.discoveryTimeoutMs)),
     minBytesPerSecond,
+    discoveryTimeoutMs: Math.max(0, Math.min(waitMs, segment.discoveryTimeoutMs)),
     // A stream that is played while it loads is needed in order.
     reorderMs: bytes < lengthBytes ? 0 : MAX_WAIT_MS,
     stallMs: STALL_MS,
-    ...(segment.live && { coalesceMs: LIVE_COALESCE_MS }),
-    peersFirstMs,
-    catchUp:
-      catchesUp(segment, audience) && waitMs > 0
-        ? { fromMs: CATCH_UP_FROM * waitMs, untilMs: CATCH_UP_UNTIL * waitMs }
-        : undefined,
+    ...(live && { coalesceMs: LIVE_COALESCE_MS }),
+    ...(waitMs > 0 && catchesUp(segment, audience) && { catchUp }),
+    peersFirstMs: audience.size === "small" ? peersFirst.small : longestMs,
     turnsMs: Math.min(
       MAX_TURNS_MS,
-      Math.max(
-        0,
-        beyond.large ??
-          beyond.small ??
-          firstByteMs / (partMs === undefined && audience.size === "large" ? 5 : 1),
-      ) / 2,
+      Math.max(0, longestMs ?? firstByteMs * turnsShare(segment, audience)) / 2,
     ),
   };
 }
@@ -117,7 +109,6 @@ function isShort({ dueInMs, live, partMs, targetMs, durationMs = 0 }: SegmentFac
 // A large live audience
 
 const RUSH_MS = 60 * second;
-const MAX_TURNS_MS = 1 * second;
 
 /**
  * A viewer's first minute in a large live audience, which may be joining all at once. Early fallbacks would then fill the origin,
@@ -127,7 +118,12 @@ export function isRush({ size, watchedMs }: Audience): boolean {
   return size === "large" && watchedMs < RUSH_MS;
 }
 
-// Catching up
+// Viewers who serve others
+
+/** An LL-HLS part has little time to spread. The more copies a viewer uploads, the earlier it falls back, and its followers need not. */
+function partCopies({ live, partMs, lengthBytes }: SegmentFacts, { uploadBytesPerSecond }: Audience): number {
+  return live && partMs ? (uploadBytesPerSecond * partMs) / second / lengthBytes : 0;
+}
 
 /** Peers count as late for this long after a fallback. */
 const LATE_PEERS_MS = 20 * second;
@@ -158,6 +154,13 @@ const UPLOADS_PER_BLOCK = { small: 1.5, large: 4 };
 const HEAD_START_SHARE = 0.15;
 /** In a large audience, one viewer in this many does not wait for an `expecting` frame. */
 const VIEWERS_PER_FETCHER = 16;
+
+const MAX_TURNS_MS = 1 * second;
+
+/** Players reload a playlist at different times, so few request a segment at the same moment. All request an LL-HLS part together. */
+function turnsShare({ partMs }: SegmentFacts, { size }: Audience): number {
+  return size === "large" && partMs === undefined ? 1 / 5 : 1;
+}
 
 interface TurnFacts {
   readonly blocks: number;
@@ -217,19 +220,22 @@ function fullOriginWaits(segment: SegmentFacts): Partial<Record<"small" | "large
   // Peers send their part meanwhile, so a slow origin has less than the whole segment left to deliver before the timeout.
   const beforeTimeoutMs = Math.max(timeoutMs / 2, timeoutMs - originMs);
   const sparingMs = Math.min(MAX_WAIT_MS, beforeTimeoutMs, Math.max(budgetMs, originMs));
+
+  // The origin barely keeps up with playback.
   const isOriginBehind = isOriginSlow && !keepsUp(aloneMs);
   if (isOriginBehind) return { small: sparingMs };
 
+  // A live viewer has just joined. Peers that are known to be too slow would upload what the origin then sends as well.
   const isNew = segment.count < JOINING_SEGMENTS && live && partMs === undefined;
-  // Peers that are known to be too slow would upload what the origin then sends as well.
   const mayPeersHelp = !Number.isFinite(peersMs) || peersMs <= budgetMs;
   const isJoining = isNew && dueInMs > MIN_JOINING_BUFFER_MS && mayPeersHelp;
+
+  // The origin is slow for a live segment. Or this viewer's own link is, unless the audience is large and peers are faster.
   const mayBeFull = live && isOriginSlow;
   if (!isJoining && !mayBeFull) return {};
   const inTimeMs = Math.min(budgetMs, segmentLateMs(segment) - ORIGIN_MARGIN * originMs);
   return {
     ...(inTimeMs > 0 && (isJoining || keepsUp(peersMs)) && { small: inTimeMs }),
-    // It may be this viewer's own link that is slow. Only in a large audience, and beside faster peers, is the origin taken for full.
     large: mayBeFull && originMs > peersMs ? sparingMs : Math.max(0, inTimeMs),
   };
 }
