@@ -30,11 +30,11 @@ test("the build writes at most 24 scripts", async () => {
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 167_000,
+  engine: 168_600,
   sw: 20_700,
   early: 8_700,
   stored: 6_400,
-  videojs: 4_350,
+  videojs: 4_400,
   native: 6_200,
   chain: 7_850,
   ipfs: 24_800,

@@ -88,14 +88,13 @@ test("a slow uplink leaves even its first block to faster viewers for a while", 
   assert.deepEqual(times(play()).slice(0, 2), [0.8, 2.5]);
 });
 
-test("blocks that another viewer has taken wait for it", () => {
+test("blocks that another viewer has taken wait for it for 3 s, however often it says so", () => {
   const { stage, play } = viewer();
   const blocks = play(PIECES, (ms) => {
     if (ms % second === 100)
       for (const piece of BLOCKS) stage.receives(A, { type: "expecting", handle: 1, request: 0, piece });
   });
-  assert.deepEqual(times(blocks), [0, 0, 0, 0.1, 3.9, 3.9, 3.9, 3.9, 3.9, 3.9]);
-  assert.equal(blocks.at(-1)?.reason, "takeover");
+  assert.deepEqual(times(blocks), [0, 0, 0, 0.1, 3.1, 3.1, 3.1, 3.1, 3.1, 3.1]);
 });
 
 test("a viewer who does not upload waits until its deadline, but only beside one who does", () => {

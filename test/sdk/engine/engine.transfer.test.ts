@@ -20,7 +20,7 @@ test("when a want is cancelled, its requests to peers are too", () => {
 });
 
 test("a late rejection of a cancelled request does not affect the request that replaced it", () => {
-  const stage = new Stage({ minPipeline: 2, snubAfterMs: 60_000 });
+  const stage = new Stage({ minPipeline: 2, snubAfterMs: 60_000, maxOriginFetches: 0 });
   stage.add();
   stage.meet(A, { have: [0] });
   const [before] = sent(stage.want({ end: CHUNK }), "request");

@@ -247,7 +247,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "connect-first": [SEGMENT_DEADLINE, "«segment.count < JOINING_SEGMENTS»", "false", "rush"],
     "large-audience-waits": [SEGMENT_DEADLINE, '«audience.size === "small"»', "true", "rush"],
     "no-floor-in-rush": [SEGMENT_DEADLINE, "«watchedMs < RUSH_MS»", "false", "rush"],
-    "await-expecting": [SEGMENT_DEADLINE, "Math.min(«MAX_TURNS_MS»", "0", "rush"],
+    "await-expecting": [SEGMENT_DEADLINE, "«MAX_TURNS_MS»,", "0", "rush"],
     "buffer-before-engine": ["../client/deadlines.ts", "(«ENGINE_MARGIN» *", "0", "event"],
   },
   BandwidthEstimate: {

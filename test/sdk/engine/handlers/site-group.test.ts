@@ -61,7 +61,8 @@ function watch(gapsMs: number[], each: (stage: Stage) => unknown = () => undefin
   for (const [segment, gapMs] of [0, ...gapsMs].entries()) {
     for (let waited = 0; waited < gapMs; waited += 1000) {
       stage.wait(1000);
-      stage.receives(ANN, { type: "choke", handle: 0, request: 0 });
+      // This withdraws the requests that it has not served, so it is not snubbed.
+      for (const type of ["choke", "unchoke"] as const) stage.receives(ANN, { type, handle: 0, request: 0 });
     }
     each(stage);
     stage.input({ type: "playing", content, playing: { track: 1, segment } });

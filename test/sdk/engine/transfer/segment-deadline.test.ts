@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { segmentDeadline } from "#sdk/engine/transfer/segment-deadline.ts";
+import { type Audience, segmentDeadline } from "#sdk/engine/transfer/segment-deadline.ts";
 import type { SegmentFacts } from "#sdk/engine/transfer/segment-facts.ts";
 import { SMALL_AUDIENCE, segmentFacts } from "#test/support/engine/segment-facts.ts";
 
@@ -111,4 +111,71 @@ test("the more a viewer uploads, the earlier it falls back for an LL-HLS part, b
     return segmentDeadline(facts, { ...SMALL_AUDIENCE, uploadBytesPerSecond: copies * 200_000 }).firstByteMs;
   };
   assert.deepEqual([waitMs(0, 500), waitMs(2, 500), waitMs(4, 500), waitMs(4)], [1800, 900, 600, 1800]);
+});
+
+const LIVE = {
+  live: true,
+  dueInMs: 4000,
+  durationMs: 2000,
+  targetMs: 4000,
+  lengthBytes: 1_000_000,
+  origin: FAST,
+};
+
+test("only a fast uplink in a large audience catches up, and only while peers are late", () => {
+  const late: Audience = {
+    ...SMALL_AUDIENCE,
+    size: "large",
+    sinceFallbackMs: 2000,
+    uplinkBytesPerSecond: 2_000_000,
+  };
+  const catchesUp = (audience: Partial<Audience>, facts: Partial<SegmentFacts> = {}) =>
+    segmentDeadline(segmentFacts({ ...LIVE, ...facts }), { ...late, ...audience }).catchUp !== undefined;
+  assert.ok(catchesUp({}));
+  for (const audience of [
+    { size: "small" },
+    { sinceFallbackMs: 30_000 },
+    { uplinkBytesPerSecond: 1_000_000 },
+  ] as const)
+    assert.equal(catchesUp(audience), false, JSON.stringify(audience));
+  for (const facts of [{ live: false }, { partMs: 500 }, { isVideo: false }, { dueInMs: 0 }])
+    assert.equal(catchesUp({}, facts), false, JSON.stringify(facts));
+});
+
+test("a live segment's ranges are not coalesced far ahead", () => {
+  const coalesceMs = (live: boolean) => deadlineOf(FAST, { ...LIVE, live }).coalesceMs;
+  assert.deepEqual([coalesceMs(true), coalesceMs(false)], [250, undefined]);
+});
+
+test("no wait for peers outlasts the player's timeout, not even beside a full origin", () => {
+  const timeouts = fc.integer({ min: 1, max: 20_000 });
+  const sizes = fc.constantFrom("small", "large");
+  fc.assert(
+    fc.property(
+      bandwidths,
+      lengths,
+      dues,
+      timeouts,
+      sizes,
+      (origin, lengthBytes, dueInMs, timeoutMs, size) => {
+        const aloneMs = (1000 * lengthBytes) / origin.bytesPerSecond;
+        const facts = {
+          ...LIVE,
+          origin,
+          lengthBytes,
+          dueInMs,
+          timeoutMs,
+          aloneMs,
+          peersMs: aloneMs / 2,
+          isSharing: true,
+        };
+        const { firstByteMs, peersFirstMs = 0 } = segmentDeadline(segmentFacts(facts), {
+          ...SMALL_AUDIENCE,
+          size,
+        });
+        assert.ok(firstByteMs + aloneMs < timeoutMs || firstByteMs <= 0, `${firstByteMs}`);
+        assert.ok(peersFirstMs <= Math.max(timeoutMs / 2, timeoutMs - aloneMs), `${peersFirstMs}`);
+      },
+    ),
+  );
 });

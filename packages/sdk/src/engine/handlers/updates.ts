@@ -140,8 +140,10 @@ export function sendInterest(state: EngineState, peer: Peer, content: ContentId)
   if (handle === undefined || !open) return;
   const interest = open.transfer.wants.interest(MAX_INTEREST_RUNS / 2);
   peer.sentInterest ||= interest.runs.length > 0;
-  if (peer.choked && interest.runs.length > 0)
-    peer.unchokeBy = Math.min(peer.unchokeBy, state.now + UNCHOKE_MS);
+  if (peer.choked && interest.runs.length > 0 && peer.unchokeBy > state.now + UNCHOKE_MS) {
+    peer.unchokeBy = state.now + UNCHOKE_MS;
+    if (open.origin) open.planAt = Math.min(open.planAt, peer.unchokeBy);
+  }
   send(state, peer.id, { type: "interested", handle, request: 0, ...interest });
 }
 

@@ -96,7 +96,8 @@ function endWithoutPeers(
   for (let piece = from, gapBytes = 0; piece < limit && gapBytes < MIN_SKIP_BYTES; piece++) {
     const isOpen = pieces.missing(piece) && !origin.covering(piece);
     if (isOpen && !isKnownPeer(sources.sourceOf(piece))) [end, gapBytes] = [piece + 1, 0];
-    else if (isOpen && !isRunning) break;
+    // The blocks of a live segment are all smaller than such a gap.
+    else if (!isRunning && (isOpen || (geometry.isBroadcast && transfer.wants.playing))) break;
     else gapBytes += geometry.length(piece);
   }
   return end;

@@ -148,10 +148,11 @@ function catchesUp(
 
 // The blocks of a live segment
 
-/** A block is uploaded about this often before other viewers relay it. */
-const UPLOADS_PER_BLOCK = { small: 1.5, large: 4 };
-/** A viewer fetches as many blocks immediately as its uplink passes on in this share of the time until its fallback. */
-const HEAD_START_SHARE = 0.15;
+/**
+ * `uploads`: how often a viewer sends a block before others relay it. It fetches as many blocks immediately as it passes on in `headStart`
+ * of the time until its fallback. A large audience has more neighbours to serve, and more viewers to take the other blocks.
+ */
+const SPLIT = { small: { uploads: 1, headStart: 0.25 }, large: { uploads: 4, headStart: 0.15 } };
 /** In a large audience, one viewer in this many does not wait for an `expecting` frame. */
 const VIEWERS_PER_FETCHER = 16;
 
@@ -188,8 +189,8 @@ export function blockTurnsMs(
     isLarge
       ? turnsMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
       : Math.min(turnsMs, backoffMs);
-  const headStartMs = HEAD_START_SHARE * Math.max(0, firstByteMs);
-  const uploads = UPLOADS_PER_BLOCK[isLarge ? "large" : "small"];
+  const { uploads, headStart } = isLarge ? SPLIT.large : SPLIT.small;
+  const headStartMs = headStart * Math.max(0, firstByteMs);
   const passedOnMs = (at: number) => ((1 + uploads * at) * uploadMs) / blocks;
   return Array.from({ length: blocks }, drawWaitMs)
     .sort((a, b) => a - b)

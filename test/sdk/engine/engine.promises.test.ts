@@ -1,0 +1,183 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { second } from "#sdk/base/time.ts";
+import type { Deadline, Effect } from "#sdk/engine/io.ts";
+import { PromiseRecord } from "#sdk/engine/peers/promise-record.ts";
+import { CAN_EXPECT } from "#sdk/protocol/capabilities.ts";
+import { liveContent } from "#test/simulator/sim-content.ts";
+import { ALL, CHUNK, of, peerNo, Stage, sent } from "#test/support/engine/stage.ts";
+
+const [A, B] = [peerNo(1), peerNo(2)];
+const LONG = { firstByteMs: 8 * second, minBytesPerSecond: 1e9 };
+const CHOKE = { type: "choke", handle: 0, request: 0 } as const;
+
+/** How long it takes until the next origin request, in steps of 100 ms. */
+function fallsBackAfterMs(stage: Stage, begin: () => Effect[], everyStep = (): Effect[] => []): number {
+  const since = stage.now;
+  let effects = begin();
+  while (of(effects, "fetch-origin").length === 0 && stage.now < since + 20 * second)
+    effects = [...everyStep(), ...stage.wait(100)];
+  return stage.now - since;
+}
+
+function beside(peer: Parameters<Stage["meet"]>[1]): Stage {
+  const stage = new Stage({ snubAfterMs: 60 * second });
+  stage.add();
+  stage.meet(A, peer);
+  stage.wait(2 * second);
+  return stage;
+}
+
+for (const playing of [true, false]) {
+  const what = playing ? "a segment" : "a file";
+  test(`${what} falls back as soon as its only source chokes us`, () => {
+    const stage = beside({ have: ALL });
+    assert.deepEqual(of(stage.want({ end: CHUNK, playing }, LONG), "fetch-origin"), []);
+    assert.equal(
+      fallsBackAfterMs(stage, () => stage.receives(A, CHOKE)),
+      0,
+    );
+  });
+
+  test(`${what} gives a peer a second to unchoke us, and the next one does not`, () => {
+    const stage = beside({ have: ALL, serves: false });
+    const waitsMs = [0, 10].map((piece) =>
+      fallsBackAfterMs(stage, () =>
+        stage.want({ start: piece * CHUNK, end: (piece + 1) * CHUNK, playing }, LONG),
+      ),
+    );
+    assert.deepEqual(waitsMs, [1000, 0]);
+  });
+}
+
+test("a peer that unchokes us again is waited for again", () => {
+  const stage = beside({ have: ALL });
+  stage.want({ end: CHUNK, playing: true }, LONG);
+  stage.receives(A, CHOKE);
+  stage.receives(A, { type: "unchoke", handle: 0, request: 0 });
+  const effects = stage.want({ start: 10 * CHUNK, end: 11 * CHUNK, playing: true }, LONG);
+  assert.deepEqual(of(effects, "fetch-origin"), []);
+});
+
+test("a repeated `fetching` frame does not prolong the wait", () => {
+  const stage = beside({});
+  const repeat = () => stage.fetches(A, { first: 0, count: 20 });
+  repeat();
+  const waitMs = fallsBackAfterMs(stage, () => stage.want({ end: CHUNK, playing: true }, LONG), repeat);
+  assert.ok(waitMs >= 3000 && waitMs <= 3100, `${waitMs} ms`);
+});
+
+/** A live viewer beside two peers who do not play along, so that it takes no turns. */
+function liveViewer() {
+  const live = liveContent(1);
+  const stage = new Stage({ snubAfterMs: 60 * second, pingAfterMs: 600 * second });
+  live.publish(1);
+  stage.add(live, [0]);
+  for (const peer of [A, B]) stage.meet(peer, { content: live, capabilities: CAN_EXPECT });
+  stage.wait(2 * second);
+  const publish = (pieces = 1) => {
+    const resource = stage.publish(live, pieces);
+    const { first } = live.geometry.piecesOf(resource);
+    return {
+      first,
+      promise: () => stage.receives(A, { type: "expecting", handle: 1, request: 0, piece: first }),
+      play: (deadline: Partial<Deadline> = LONG) =>
+        stage.want({ content: live.content, resource, end: pieces * CHUNK, playing: true }, deadline),
+    };
+  };
+  /** Completes the origin requests among these effects, and returns their pieces. */
+  const serve = (effects: Effect[]): number[] =>
+    of(effects, "fetch-origin").flatMap(({ fetch, first, count }) => {
+      const run = Array.from({ length: count }, (_, at) => first + at);
+      stage.originBrings(fetch, run, live);
+      return [...run, ...serve(stage.input({ type: "origin-done", fetch }))];
+    });
+  return { stage, publish, serve };
+}
+
+test("a promise ends when its peer chokes us or leaves", () => {
+  for (const isLeaving of [false, true]) {
+    const { stage, publish } = liveViewer();
+    const { promise, play } = publish();
+    promise();
+    assert.deepEqual(of(play(), "fetch-origin"), []);
+    const end = () => (isLeaving ? stage.input({ type: "disconnected", peer: A }) : stage.receives(A, CHOKE));
+    assert.equal(fallsBackAfterMs(stage, end), 0);
+  }
+});
+
+test("a peer that keeps promising and sends nothing is waited for twice, for 3 s each", () => {
+  const { stage, publish, serve } = liveViewer();
+  const waitsMs = Array.from({ length: 4 }, () => {
+    const { promise, play } = publish();
+    const seen = stage.effects.length;
+    promise();
+    const waitMs = fallsBackAfterMs(stage, play, promise);
+    serve(stage.effects.slice(seen));
+    return waitMs;
+  });
+  assert.deepEqual(waitsMs, [3000, 3000, 0, 0]);
+});
+
+test("each further broken promise doubles the distrust, and a delivered chunk ends it", () => {
+  const record = new PromiseRecord();
+  let now = 0;
+  const distrustedSeconds = Array.from({ length: 4 }, () => {
+    const since = now;
+    now += second;
+    for (let range = 0; range < 3; range++) record.broke(since, now);
+    const brokenAt = now;
+    while (!record.isTrusted(now)) now += second;
+    return (now - brokenAt) / second;
+  });
+  assert.deepEqual(distrustedSeconds, [0, 16, 32, 64]);
+  record.broke(now, now + 1);
+  record.delivered();
+  assert.ok(record.isTrusted(now + 1));
+});
+
+test("a slow viewer that falls back before its turn promises nothing", () => {
+  const promises = (uploadBytesPerSecond: number) => {
+    const { stage, publish } = liveViewer();
+    stage.receives(A, { type: "have", handle: 1, request: 0, pieces: [0] });
+    stage.want({ content: liveContent(1).content, end: CHUNK, playing: true });
+    stage.input({ type: "upload-allowed", allowed: true, bytesPerSecond: uploadBytesPerSecond });
+    const effects = [...publish().play({ firstByteMs: 400, minBytesPerSecond: 1e9 }), ...stage.wait(300)];
+    assert.equal(of(effects, "fetch-origin").length, 1);
+    return [sent(effects, "expecting", B).length, sent(effects, "fetching", B).length];
+  };
+  assert.deepEqual(
+    [promises(50_000), promises(1e9)],
+    [
+      [0, 0],
+      [1, 1],
+    ],
+  );
+});
+
+test("a fallback takes along no pieces of a live segment that still have time", () => {
+  const fetched = (coalesceMs: number) => {
+    const { stage, publish, serve } = liveViewer();
+    const { promise, play } = publish(6);
+    promise();
+    play({ firstByteMs: 1000, minBytesPerSecond: 2 * CHUNK, reorderMs: 10 * second, coalesceMs });
+    return serve(stage.wait(900)).length;
+  };
+  assert.deepEqual([fetched(250), fetched(2000)], [1, 5]);
+});
+
+test("a viewer that catches up fetches a segment's pieces steadily, and first those that no peer has", () => {
+  const { stage, publish, serve } = liveViewer();
+  const { first, promise, play } = publish(6);
+  promise();
+  stage.receives(B, CHOKE);
+  const catchUp = { fromMs: 500, untilMs: 2300 };
+  play({ firstByteMs: 2900, minBytesPerSecond: 1e9, reorderMs: 10 * second, coalesceMs: 250, catchUp });
+  stage.receives(B, { type: "have", handle: 1, request: 0, pieces: [first, first + 1] });
+  const steps = [400, 100, 300, 300, 300].map((ms) => serve(stage.wait(ms)));
+  assert.deepEqual(
+    steps.map(({ length }) => length),
+    [0, 1, 1, 1, 1],
+  );
+  assert.deepEqual(new Set(steps.flat()), new Set([2, 3, 4, 5].map((at) => first + at)));
+});
