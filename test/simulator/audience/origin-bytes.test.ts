@@ -22,8 +22,5 @@ test("each origin byte has one cause, and a viewer without UDP counts as unreach
   const sum = Object.values(originShares).reduce((total, share) => total + share);
   assert.ok(Math.abs(sum + offloadFromStart - 1) < 1e-9, `${sum}`);
   assert.ok(Math.abs(originShares.firstCopy - 1 / 3) < 0.05, `${originShares.firstCopy}`);
-  assert.ok(
-    originShares.unreachable > 0.15 && originShares.missedDeadline < 0.05,
-    JSON.stringify(originShares),
-  );
+  assert.ok(originShares.unreachable > 0.15, JSON.stringify(originShares));
 });

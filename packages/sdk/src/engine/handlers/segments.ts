@@ -54,7 +54,9 @@ function drawTurns(
   const isLarge = liveAudienceSize(state, open) === "large";
   const isSplit = [...peers.values()].some((peer) => mayFetchToo(state, peer));
   if (options.seedsLive || !(isLarge || isSplit)) return;
-  const bytesPerSecond = uploadAllowed ? Math.min(uplink.bytesPerSecond, state.uploadBytesPerSecond) : 0;
+  const bytesPerSecond = uploadAllowed
+    ? Math.min(uplink.provenBytesPerSecond, state.uploadBytesPerSecond)
+    : 0;
   const uploadMs = isSplit ? ((want.end - want.start) * second) / bytesPerSecond : 0;
   const backoffMs = open.turnBackoffMs ?? 0;
   const turnsMs = blockTurnsMs(

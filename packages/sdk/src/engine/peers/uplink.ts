@@ -85,6 +85,11 @@ export class UplinkEstimate {
     return Math.min(this.allowance, Math.max(ASSUMED_BYTES_PER_SECOND, this.#peak));
   }
 
+  /** What it has lately carried, which distant peers limit too. Only before the first measurement is a rate assumed. */
+  get provenBytesPerSecond(): number {
+    return Math.min(this.allowance, this.#peak || ASSUMED_BYTES_PER_SECOND);
+  }
+
   /** A lower rate has not ended the delay, so it has another cause, such as a longer route. */
   get isDelayForeign(): boolean {
     return this.#decreases >= MAX_DECREASES;
