@@ -130,7 +130,7 @@ test("each further broken promise doubles the distrust, and a delivered chunk en
     while (!record.isTrusted(now)) now += second;
     return (now - brokenAt) / second;
   });
-  assert.deepEqual(distrustedSeconds, [0, 16, 32, 64]);
+  assert.deepEqual(distrustedSeconds, [0, 30, 60, 120]);
   record.broke(now, now + 1);
   record.delivered();
   assert.ok(record.isTrusted(now + 1));

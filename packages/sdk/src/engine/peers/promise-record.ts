@@ -1,6 +1,6 @@
 import { minute, second } from "../../base/time.ts";
 
-const FIRST_DISTRUST_MS = 16 * second;
+const FIRST_DISTRUST_MS = 30 * second;
 const MAX_DISTRUST_MS = 10 * minute;
 
 /**
