@@ -116,3 +116,22 @@ test("a rate is measured anew after ten seconds without an upload, but not after
   assert.ok(allowanceAfter(5000) < UNPACED);
   assert.equal(allowanceAfter(11_000), Infinity);
 });
+
+test("the proven rate is what was carried, but no less than a minimum, and no more than a queue allows", () => {
+  const uplink = new UplinkEstimate(UNPACED);
+  assert.equal(uplink.provenBytesPerSecond(0), 1_000_000);
+  const upload = (from: number, delayMs: number) => {
+    for (let at = from; at < from + 2000; at += 100) {
+      const bytes = uplink.sentBytes;
+      uplink.sent(10_000, at);
+      uplink.delayed({ at, bytes }, delayMs, at + delayMs);
+    }
+  };
+  upload(0, 0);
+  assert.deepEqual(
+    [0, 400_000].map((min) => uplink.provenBytesPerSecond(min)),
+    [100_000, 400_000],
+  );
+  upload(2000, 60);
+  assert.ok(uplink.provenBytesPerSecond(400_000) <= 100_000);
+});

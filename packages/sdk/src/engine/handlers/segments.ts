@@ -44,6 +44,9 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
   expected.hasNews = true;
 }
 
+/** An uplink that has shown no queue counts as carrying this many copies of the stream. Otherwise idle viewers would wait for each other. */
+const MIN_COPIES = 2;
+
 /** Sets when we fetch each block of a live segment from the origin, unless another viewer has by then. */
 function drawTurns(
   state: EngineState,
@@ -54,10 +57,11 @@ function drawTurns(
   const isLarge = liveAudienceSize(state, open) === "large";
   const isSplit = [...peers.values()].some((peer) => mayFetchToo(state, peer));
   if (options.seedsLive || !(isLarge || isSplit)) return;
-  const bytesPerSecond = uploadAllowed
-    ? Math.min(uplink.provenBytesPerSecond, state.uploadBytesPerSecond)
-    : 0;
-  const uploadMs = isSplit ? ((want.end - want.start) * second) / bytesPerSecond : 0;
+  const bytes = want.end - want.start;
+  const streamBytesPerSecond = (bytes * second) / (want.segment?.durationMs || Number.POSITIVE_INFINITY);
+  const provenBytesPerSecond = uplink.provenBytesPerSecond(MIN_COPIES * streamBytesPerSecond);
+  const bytesPerSecond = uploadAllowed ? Math.min(provenBytesPerSecond, state.uploadBytesPerSecond) : 0;
+  const uploadMs = isSplit ? (bytes * second) / bytesPerSecond : 0;
   const backoffMs = open.turnBackoffMs ?? 0;
   const turnsMs = blockTurnsMs(
     want.deadline,

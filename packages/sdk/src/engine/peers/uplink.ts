@@ -85,9 +85,12 @@ export class UplinkEstimate {
     return Math.min(this.allowance, Math.max(ASSUMED_BYTES_PER_SECOND, this.#peak));
   }
 
-  /** What it has lately carried, which distant peers limit too. Only before the first measurement is a rate assumed. */
-  get provenBytesPerSecond(): number {
-    return Math.min(this.allowance, this.#peak || ASSUMED_BYTES_PER_SECOND);
+  /** What it has lately carried, which distant peers limit too. That says little while few request anything, hence the minimum. */
+  provenBytesPerSecond(minBytesPerSecond: number): number {
+    return Math.min(
+      this.allowance,
+      this.#peak ? Math.max(minBytesPerSecond, this.#peak) : ASSUMED_BYTES_PER_SECOND,
+    );
   }
 
   /** A lower rate has not ended the delay, so it has another cause, such as a longer route. */
