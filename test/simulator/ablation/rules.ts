@@ -234,7 +234,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "collision-backoff": ["handlers/segments.ts", "next() * «MAX_BACKOFF_MS»", "0", "evening"],
     "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
     "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "evening", "hd-crowd"],
-    "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > peersMs»", "true", "hd-mixed"],
+    "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "hd-mixed"],
     "join-with-buffer": [SEGMENT_DEADLINE, "«dueInMs > MIN_JOINING_BUFFER_MS»", "true", "short-evening"],
     "spare-full-origin": [SEGMENT_DEADLINE, "if («isOriginBehind»)", "false", "event"],
     "peers-before-full-origin": [

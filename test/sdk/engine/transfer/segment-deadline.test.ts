@@ -179,3 +179,21 @@ test("no wait for peers outlasts the player's timeout, not even beside a full or
     ),
   );
 });
+
+test("a link on which peers are hardly faster than the origin does not wait as for a full origin", () => {
+  const peersFirstMs = (peersMs: number) => {
+    const origin = { bytesPerSecond: 145_000, firstByteMs: 0 };
+    const facts = {
+      ...LIVE,
+      origin,
+      dueInMs: 2900,
+      lengthBytes: 208_000,
+      aloneMs: 1340,
+      peersMs,
+      isSharing: true,
+    };
+    return segmentDeadline(segmentFacts(facts), { ...SMALL_AUDIENCE, size: "large" }).peersFirstMs ?? 0;
+  };
+  assert.ok(peersFirstMs(1280) < 500, `${peersFirstMs(1280)}`);
+  assert.equal(peersFirstMs(500), 1450);
+});

@@ -231,12 +231,12 @@ function fullOriginWaits(segment: SegmentFacts): Partial<Record<"small" | "large
   const mayPeersHelp = !Number.isFinite(peersMs) || peersMs <= budgetMs;
   const isJoining = isNew && dueInMs > MIN_JOINING_BUFFER_MS && mayPeersHelp;
 
-  // The origin is slow for a live segment. Or this viewer's own link is, unless the audience is large and peers are faster.
+  // The origin is slow for a live segment. Or this viewer's own link is, unless the audience is large and peers are clearly faster.
   const mayBeFull = live && isOriginSlow;
   if (!isJoining && !mayBeFull) return {};
   const inTimeMs = Math.min(budgetMs, segmentLateMs(segment) - ORIGIN_MARGIN * originMs);
   return {
     ...(inTimeMs > 0 && (isJoining || keepsUp(peersMs)) && { small: inTimeMs }),
-    large: mayBeFull && originMs > peersMs ? sparingMs : Math.max(0, inTimeMs),
+    large: mayBeFull && originMs > ORIGIN_MARGIN * peersMs ? sparingMs : Math.max(0, inTimeMs),
   };
 }
