@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Rivulet as LazyRivulet } from "#sdk/entries/lazy.ts";
+import { decodeFrame } from "#sdk/protocol/frame.ts";
 import { openSite } from "../../support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../support/client/stream-site.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -8,7 +9,7 @@ import { waitFor } from "../../support/wait-for.ts";
 const FILM = "/film/index.m3u8";
 
 test("uploads are switched off and on while a peer stays connected", async (t) => {
-  const { film, listBeside, viewer } = await openStreamSite(t);
+  const { film, listBeside, viewer, network } = await openStreamSite(t);
   const segments = film("/film", 4, (number) => `${"qwer"[number]}.ts`);
   await listBeside("/film", segments);
   const [alice, bob] = [viewer(), viewer()];
@@ -20,9 +21,15 @@ test("uploads are switched off and on while a peer stays connected", async (t) =
   await bob.play(FILM, segments.slice(2, 3), 1000);
   assert.equal(alice.rivulet.stats.uploadedBytes, SEGMENT_BYTES);
 
+  const unchokes: true[] = [];
+  network.tamper = (frame) => {
+    // It is counted once it has arrived, in the next turn of the event loop.
+    if (decodeFrame(frame).type === "unchoke") setImmediate(() => setImmediate(() => unchokes.push(true)));
+    return frame;
+  };
   alice.rivulet.setUpload(true);
   assert.deepEqual(alice.rivulet.sharing, { downloads: true, uploads: true, because: [] });
-  await waitFor(() => bob.rivulet.stats.peers.length === 1);
+  await waitFor(() => unchokes.length > 0 && bob.rivulet.stats.peers.length === 1);
   await bob.play(FILM, segments.slice(3));
   assert.equal(bob.rivulet.stats.peerBytes, 2 * SEGMENT_BYTES);
   assert.deepEqual(alice.of("peer-disconnected"), []);

@@ -181,3 +181,12 @@ test("a viewer that catches up fetches a segment's pieces steadily, and first th
   );
   assert.deepEqual(new Set(steps.flat()), new Set([2, 3, 4, 5].map((at) => first + at)));
 });
+
+test("a page that uploads again unchokes the peers that it had served, although they want nothing now", () => {
+  const stage = new Stage();
+  stage.add(undefined, ALL);
+  stage.meet(A, { wants: true });
+  stage.receives(A, { type: "interested", handle: 1, request: 0, now: 0, runs: [] });
+  assert.equal(sent(stage.input({ type: "upload-allowed", allowed: false }), "choke", A).length, 1);
+  assert.equal(sent(stage.input({ type: "upload-allowed", allowed: true }), "unchoke", A).length, 1);
+});

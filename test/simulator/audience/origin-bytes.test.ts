@@ -9,7 +9,7 @@ test("each origin byte has one cause, and a viewer without UDP counts as unreach
     { seed: 1, viewers: 3, hasPeers: true },
     { kbit: [300], originMbit: 100, seconds: 40 },
   );
-  const [first, ...others] = world.visits.toSorted((a, b) => b.joinsAt - a.joinsAt);
+  const [first, ...others] = [...world.visits].sort((a, b) => b.joinsAt - a.joinsAt);
   assert.ok(first);
   const blocked = {
     ...first,

@@ -295,7 +295,11 @@ function spareSlotUsers({ peers, contents, now }: EngineState): Peer[] {
   const rank = ({ usesSpare, choking, lastReadAt }: Peer) =>
     usesSpare ? 1 + Number(choking) : now - lastReadAt < BETWEEN_SEGMENTS_MS ? 0 : 3;
   return [...peers.values()]
-    .filter((peer) => peer.usesSpare || (!peer.choking && !peer.freeRider && !peer.interestedIn(contents)))
+    .filter(
+      (peer) =>
+        peer.usesSpare ||
+        ((!peer.choking || peer.isPaused) && !peer.freeRider && !peer.interestedIn(contents)),
+    )
     .sort((a, b) => rank(a) - rank(b));
 }
 
@@ -308,6 +312,7 @@ function isIdle({ choking, servedSince, sent, uploads }: Peer, now: number): boo
 function setChoking(state: EngineState, peer: Peer, choking: boolean): void {
   if (peer.choking === choking) return;
   peer.choking = choking;
+  peer.isPaused = choking && !state.uploadAllowed;
   state.suggestSoon = true;
   send(state, peer.id, { type: choking ? "choke" : "unchoke", handle: 0, request: 0 });
   if (choking) {

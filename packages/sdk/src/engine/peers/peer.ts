@@ -54,6 +54,8 @@ export class Peer {
   unchokeBy = Number.POSITIVE_INFINITY;
   /** We choke the peer. */
   choking = true;
+  /** We choke it only because our uploads are off. It no longer waits for us, so it gets its slot back unasked. */
+  isPaused = false;
   /** When we first unchoked the peer; undefined if never. */
   servedSince: number | undefined;
   /** When something was last read for the peer, or when it began to wait. */
