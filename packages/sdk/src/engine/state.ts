@@ -349,6 +349,17 @@ export function cancelRequests(
   }
 }
 
+/** The lowest of the option, the page's limit and what the uplink's queue allows, in bytes per second. */
+export function uploadLimit({ uploadBytesPerSecond, uplink }: EngineState): number {
+  return Math.min(uploadBytesPerSecond, uplink.allowance);
+}
+
+/** Call when `uploadLimit` may have changed. */
+export function paceUploads(state: EngineState): void {
+  state.bucket.limit(uploadLimit(state), state.now);
+  state.serveAt = 0;
+}
+
 /** Lifts the throttle, so that the next plan can include the origin. */
 export function planOriginNow(open: OpenContent): void {
   open.originPlannedAt = Number.NEGATIVE_INFINITY;

@@ -1,6 +1,6 @@
 import type { PageWant, Want } from "../io.ts";
 import { uploadRate } from "../peers/peer.ts";
-import type { EngineState, OpenContent } from "../state.ts";
+import { type EngineState, type OpenContent, uploadLimit } from "../state.ts";
 import { type Audience, segmentDeadline } from "../transfer/segment-deadline.ts";
 import { announceTimeoutAt } from "./file-swarms.ts";
 
@@ -20,12 +20,12 @@ export function liveAudienceSize(state: EngineState, open: OpenContent): Audienc
 }
 
 export function audienceOf(state: EngineState, open: OpenContent): Audience {
-  const { now, peers, uplink, uploadAllowed } = state;
+  const { now, peers, uploadAllowed } = state;
   return {
     size: liveAudienceSize(state, open),
     watchedMs: now - (open.firstSegmentAt ?? now),
     sinceFallbackMs: now - (open.fellBackAt ?? Number.NEGATIVE_INFINITY),
-    uplinkBytesPerSecond: uploadAllowed ? Math.min(uplink.allowance, state.uploadBytesPerSecond) : 0,
+    uplinkBytesPerSecond: uploadAllowed ? uploadLimit(state) : 0,
     uploadBytesPerSecond: uploadRate(peers.values(), now),
   };
 }

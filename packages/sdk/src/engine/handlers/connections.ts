@@ -96,11 +96,7 @@ export function onDisconnected(state: EngineState, id: PeerId, why: string): voi
   state.replan = true;
   state.rechoke = true;
   state.suggestSoon = true;
-  if (!peer) {
-    // The tracker has to list the peer of a failed dial again.
-    if (state.now < state.awakeUntil) announceAllBy(state, state.now + second);
-    return;
-  }
+  if (!peer) return onDialFailed(state);
   state.peers.delete(id);
   state.waiting.delete(peer);
   for (const { content, have } of peer.remotes)
@@ -214,4 +210,9 @@ export function onWoke(state: EngineState): void {
     ping(state, peer);
   }
   state.checkConnectionsAt = now;
+}
+
+/** After a sleep, a failed dial says nothing about its peer, so the tracker has to list that again. */
+export function onDialFailed(state: EngineState): void {
+  if (state.now < state.awakeUntil) announceAllBy(state, state.now + second);
 }

@@ -63,7 +63,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     const { resource, first, limit, whole, isOnPeers, reason } = run;
     const isUnpromised = transfer.wants.playing && isOutOfTurn(transfer, run, state.now);
     transfer.origin.start({ ...run, fetch, isUnpromised, at: state.now, next: first });
-    if (transfer.wants.playing) onSegmentFallback(state, open, run);
+    if (transfer.wants.playing) onSegmentFallback(state, open, { ...run, isUnpromised });
     state.effects.push({
       type: "fetch-origin",
       fetch,

@@ -123,12 +123,15 @@ export function isOutOfTurn(
 const MIN_PROMISE_MS = second / 4;
 
 /** A range of a segment is requested from the origin. If it has waited and no peer has its start, their promises came to nothing. */
-export function onSegmentFallback(state: EngineState, open: OpenContent, run: OriginRun): void {
+export function onSegmentFallback(
+  state: EngineState,
+  open: OpenContent,
+  run: OriginRun & { readonly isUnpromised: boolean },
+): void {
   const { now, peers } = state;
   const { content, geometry, wants, availability, expected } = open.transfer;
-  const { resource, first, takenOver, isEarly, reason } = run;
-  if (!isOutOfTurn(open.transfer, run, now))
-    for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
+  const { resource, first, takenOver, isEarly, isUnpromised, reason } = run;
+  if (!isUnpromised) for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
   if (isEarly) return;
   if (reason === "deadline" || reason === "takeover") open.fellBackAt = now;
   const waited = wants.ofResource(resource).find(({ since }) => now >= since + MIN_PROMISE_MS);

@@ -5,18 +5,10 @@ import { MAX_INTRODUCTION_BYTES } from "../../protocol/limits.ts";
 import type { Input, SignalingMessage } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { claimsIn, fromBytes, isAnswer, isOffer, REFUSE, toBytes, withClaims } from "../signals.ts";
-import {
-  announceAllBy,
-  contentOfSwarm,
-  type EngineState,
-  type OpenContent,
-  report,
-  send,
-  swarmsOf,
-} from "../state.ts";
+import { contentOfSwarm, type EngineState, type OpenContent, report, send, swarmsOf } from "../state.ts";
 import { CROSSING_MS, NEWCOMER_DEGREE } from "../swarm/membership.ts";
 import { liveAudienceSize } from "./audience.ts";
-import { disconnect, strike } from "./connections.ts";
+import { disconnect, onDialFailed, strike } from "./connections.ts";
 import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";
 import { isInSwarm, meetingTimeoutAt } from "./meeting.ts";
 import { startupEndsAt } from "./segments.ts";
@@ -32,8 +24,7 @@ import { isSource, missingSources, sourceCount, WANTED_SOURCES } from "./sources
 export function endOverdueDials(state: EngineState): void {
   for (const id of state.membership.overdue(state.now)) {
     state.effects.push({ type: "disconnect", peer: id, reason: "silent" });
-    // The tracker has to list the peer again.
-    if (state.now < state.awakeUntil) announceAllBy(state, state.now + second);
+    onDialFailed(state);
     state.replan = true;
   }
 }

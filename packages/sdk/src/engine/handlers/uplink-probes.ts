@@ -1,6 +1,6 @@
 import { second } from "../../base/time.ts";
 import type { Peer } from "../peers/peer.ts";
-import { type EngineState, newId, send } from "../state.ts";
+import { type EngineState, newId, paceUploads, send } from "../state.ts";
 
 /* The pings that measure the uplink's queue for `UplinkEstimate`. */
 
@@ -44,7 +44,7 @@ function isOnlyReceiver({ peers, contents, now }: EngineState, peer: Peer): bool
 }
 
 export function onPong(state: EngineState, peer: Peer, request: number): void {
-  const { now, uplink, bucket } = state;
+  const { now, uplink } = state;
   const { probe } = peer;
   if (request !== probe?.request) return;
   const roundTripMs = now - probe.at;
@@ -56,6 +56,5 @@ export function onPong(state: EngineState, peer: Peer, request: number): void {
   );
   const queueMs = roundTripMs - peer.baseRoundTripMs - toleratedMs;
   uplink.delayed(probe, Math.max(0, queueMs - (isOnlyReceiver(state, peer) ? RECEIVER_QUEUE_MS : 0)), now);
-  bucket.limit(Math.min(state.uploadBytesPerSecond, uplink.allowance), now);
-  state.serveAt = 0;
+  paceUploads(state);
 }

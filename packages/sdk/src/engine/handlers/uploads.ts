@@ -6,7 +6,7 @@ import type { RequestFrame } from "../../protocol/frames/request.ts";
 import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type Availability, type UploadRequest, yields } from "../peers/upload-queue.ts";
-import { admits, type EngineState, newId, report, send } from "../state.ts";
+import { admits, type EngineState, newId, paceUploads, report, send } from "../state.ts";
 import { strike } from "./connections.ts";
 import { onLost } from "./downloads.ts";
 import { isPlaybackAtRisk } from "./segments.ts";
@@ -220,8 +220,7 @@ export function setCongested({ peers }: EngineState, id: PeerId, isCongested: bo
 
 export function limitUploads(state: EngineState, bytesPerSecond = Number.POSITIVE_INFINITY): void {
   state.uploadBytesPerSecond = Math.min(state.options.uploadBytesPerSecond, bytesPerSecond);
-  state.bucket.limit(Math.min(state.uploadBytesPerSecond, state.uplink.allowance), state.now);
-  state.serveAt = 0;
+  paceUploads(state);
 }
 
 /** Uploads were enabled or disabled. Peers are sent our pieces, or are choked. */

@@ -1,4 +1,6 @@
 import { identityOf } from "../../base/rendezvous.ts";
+import { inRun } from "../../protocol/piece-run.ts";
+import type { DuePiece } from "./deadlines.ts";
 import type { PlanContext, TransferState } from "./piece-sources.ts";
 
 /** A request takes at least this share of the segment. */
@@ -17,7 +19,7 @@ interface CatchUp {
 export function catchUp(
   { wants, geometry, origin, availability }: TransferState,
   { now, self }: PlanContext,
-  unclaimed: readonly number[],
+  unclaimed: readonly DuePiece[],
 ): CatchUp {
   const pieces = new Set<number>();
   let wakeAt = Number.POSITIVE_INFINITY;
@@ -26,10 +28,10 @@ export function catchUp(
   for (const { want, since } of wants.active) {
     if (!want.deadline.catchUp) continue;
     const { fromMs, untilMs } = want.deadline.catchUp;
-    const { first, count } = geometry.piecesIn(want.resource, want.start, want.end);
-    const open = unclaimed.filter((piece) => piece >= first && piece < first + count);
+    const run = geometry.piecesIn(want.resource, want.start, want.end);
+    const { count } = run;
+    const open = unclaimed.map(({ piece }) => piece).filter((piece) => inRun(run, piece));
     if (open.length === 0) continue;
-    const step = Math.min(open.length, Math.ceil(STEP_SHARE * count));
     const pieceMs = (untilMs - fromMs) / count;
     const behindAt = since + fromMs + (count - open.length) * pieceMs;
     if (now < behindAt) {
@@ -38,7 +40,7 @@ export function catchUp(
     }
     const start = identityOf(self) >>> 0;
     const rank = (piece: number) => availability.of(piece) * count + ((piece + start) % count);
-    const behind = Math.max(step, Math.ceil((now - behindAt) / pieceMs));
+    const behind = Math.ceil(Math.max(STEP_SHARE * count, (now - behindAt) / pieceMs));
     for (const piece of open.sort((a, b) => rank(a) - rank(b)).slice(0, behind)) pieces.add(piece);
   }
   return { pieces, wakeAt };

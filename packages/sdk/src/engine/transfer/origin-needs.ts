@@ -113,11 +113,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   );
   const open = due.filter(({ piece }, at) => dueSources[at] !== "downloading" && !origin.covering(piece));
   const unclaimed = new Set(open.map(({ window }) => window));
-  const early = catchUp(
-    transfer,
-    context,
-    open.map(({ piece }) => piece),
-  );
+  const early = catchUp(transfer, context, open);
   /** When a piece would arrive if it were requested from the origin now. */
   const originAt =
     now + (context.originSpeed?.responseMs ?? 0) + origin.deliveryMs(origin.pendingBytes, context);
