@@ -5,6 +5,7 @@ import type { Deadline, Effect } from "#sdk/engine/io.ts";
 import { PromiseRecord } from "#sdk/engine/peers/promise-record.ts";
 import { CAN_EXPECT } from "#sdk/protocol/capabilities.ts";
 import { liveContent } from "#test/simulator/sim-content.ts";
+import { segmentFacts } from "#test/support/engine/segment-facts.ts";
 import { ALL, CHUNK, of, peerNo, Stage, sent } from "#test/support/engine/stage.ts";
 
 const [A, B] = [peerNo(1), peerNo(2)];
@@ -189,4 +190,29 @@ test("a page that uploads again unchokes the peers that it had served, although 
   stage.receives(A, { type: "interested", handle: 1, request: 0, now: 0, runs: [] });
   assert.equal(sent(stage.input({ type: "upload-allowed", allowed: false }), "choke", A).length, 1);
   assert.equal(sent(stage.input({ type: "upload-allowed", allowed: true }), "unchoke", A).length, 1);
+});
+
+test("after a fallback in a large audience, the next segment catches up early", () => {
+  const live = liveContent(1);
+  const { content } = live;
+  const stage = new Stage({ snubAfterMs: 60 * second });
+  stage.input({ type: "tracker", tracker: { state: "up" } });
+  stage.add(live);
+  stage.input({ type: "candidates", content, candidates: [], members: 100, intervalMs: 120 * second });
+  stage.meet(A, { content: live, capabilities: CAN_EXPECT });
+  stage.wait(2 * second);
+  const origin = { bytesPerSecond: 1e9, firstByteMs: 0 };
+  const deadline = segmentFacts({ live: true, dueInMs: 4000, durationMs: 2000, lengthBytes: CHUNK, origin });
+  const waitsMs = [1, 2].map((want) => {
+    const resource = stage.publish(live, 1);
+    const { first } = live.geometry.piecesOf(resource);
+    stage.receives(A, { type: "expecting", handle: 1, request: 0, piece: first });
+    const wanted = { want, content, resource, start: 0, end: CHUNK, playing: true, deadline };
+    const waitMs = fallsBackAfterMs(stage, () => stage.input({ type: "wanted", want: wanted }));
+    const { fetch = 0 } = of(stage.effects, "fetch-origin").at(-1) ?? {};
+    stage.originBrings(fetch, [first], live);
+    stage.input({ type: "origin-done", fetch });
+    return waitMs;
+  });
+  assert.deepEqual(waitsMs, [1900, 200]);
 });
