@@ -180,20 +180,23 @@ const theLab = {
   maxBufferedBytes: (): number => maxBufferedBytes,
 
   /**
-   * Closes all connections and keeps only the adapter's objects. Returns how many RTCPeerConnections are still in
-   * memory, as soon as they are `few`.
+   * Closes all connections and keeps only the adapter's objects. Returns how many RTCPeerConnections are still in memory.
+   * It waits for ICE gathering first, because Chromium itself may keep a connection that is closed before that has ended.
    */
-  async connectionsInMemory(few: number): Promise<number> {
+  async connectionsInMemory(): Promise<number> {
+    const pause = () => new Promise((resolve) => setTimeout(resolve, 100));
+    const isGathering = ({ connection }: Held) => connection.iceGatheringState !== "complete";
+    while ([...held.values()].some(isGathering)) await pause();
     const connections = [...held.values()].map(({ connection }) => new WeakRef(connection));
     const links = [...held.values()].map(({ link }) => link);
     for (const link of links) link.close();
     held.clear();
     delete caught.connection;
     const kept = () => connections.filter((reference) => reference.deref()).length;
-    for (let i = 0; i < 50 && kept() > few; i++) {
-      await new Promise((resolve) => setTimeout(resolve, 100));
+    for (let i = 0; i < 50 && kept() > 0; i++) {
+      await pause();
       // Available with --js-flags=--expose-gc.
-      globalThis.gc?.();
+      await globalThis.gc?.({ type: "major", execution: "async" });
     }
     // Used here so that the adapter's objects are not collected before.
     return links.length && kept();

@@ -39,10 +39,7 @@ test("closed connections do not keep their RTCPeerConnection in memory", async (
   await Promise.all([pair.dialer.connect(), pair.answerer.connect()]);
   await Promise.all([pair.dialer.until("open"), pair.answerer.until("open")]);
   for (let i = 0; i < 20; i++) await near.evaluate((name) => lab.connect(name, true), `unanswered ${i}`);
-  // Chromium may free the last one or two later. If connections kept theirs, all 21 would stay.
-  const few = 4;
-  const kept = await near.evaluate((few) => lab.connectionsInMemory(few), few);
-  assert.ok(kept <= few, `${kept} peer connections are still in memory`);
+  assert.equal(await near.evaluate(() => lab.connectionsInMemory()), 0);
   await pair.dispose();
 });
 
