@@ -28,13 +28,14 @@ const PLAIN = [
 ];
 const SCRIPTS = ["gzip.js", "imported.js", "framed.js"];
 
+/** Chromium itself requests a range twice if it waits 25 ms for its cache behind another range of that file. */
 const FIRST_VISIT = `
+  const inRanges = async (load) => { await load("bytes=73728-199999"); await load("bytes=0-73727"); };
   await Promise.all([
     get("fetch.bin"), get("gzip.js"), xhr("xhr.bin"), get("twice.bin").then(() => get("twice.bin")),
     inWorker('await (await fetch(assets + "worker.bin")).arrayBuffer(); importScripts(assets + "imported.js")'),
-    ...["bytes=73728-199999", "bytes=0-73727"].flatMap((range) => [
-      get("ranges.bin", { headers: { range } }), xhr("xhr-ranges.bin", { range }),
-    ]),
+    inRanges((range) => get("ranges.bin", { headers: { range } })),
+    inRanges((range) => xhr("xhr-ranges.bin", { range })),
   ]);`;
 const ELEMENTS = `<audio src="/assets/short.wav" preload="auto"></audio><iframe src="/frame.html"></iframe>`;
 const SEEDED = [...PLAIN.slice(0, 6).map((name) => `${name}.bin`), ...SCRIPTS, "short.wav"];
