@@ -29,11 +29,13 @@ function beside(peer: Parameters<Stage["meet"]>[1]): Stage {
   return stage;
 }
 
-for (const playing of [true, false]) {
-  const what = playing ? "a segment" : "a file";
+for (const [what, playing, deadline] of [
+  ["a segment", true, LONG],
+  ["a page's file", false, { ...LONG, slowdown: 1.1 }],
+] as const) {
   test(`${what} falls back as soon as its only source chokes us`, () => {
     const stage = beside({ have: ALL });
-    assert.deepEqual(of(stage.want({ end: CHUNK, playing }, LONG), "fetch-origin"), []);
+    assert.deepEqual(of(stage.want({ end: CHUNK, playing }, deadline), "fetch-origin"), []);
     assert.equal(
       fallsBackAfterMs(stage, () => stage.receives(A, CHOKE)),
       0,
@@ -44,12 +46,18 @@ for (const playing of [true, false]) {
     const stage = beside({ have: ALL, serves: false });
     const waitsMs = [0, 10].map((piece) =>
       fallsBackAfterMs(stage, () =>
-        stage.want({ start: piece * CHUNK, end: (piece + 1) * CHUNK, playing }, LONG),
+        stage.want({ start: piece * CHUNK, end: (piece + 1) * CHUNK, playing }, deadline),
       ),
     );
     assert.deepEqual(waitsMs, [1000, 0]);
   });
 }
+
+test("a file with a fixed deadline waits for its turn at a peer's upload slots", () => {
+  const stage = beside({ have: ALL });
+  stage.want({ end: CHUNK }, LONG);
+  assert.ok(fallsBackAfterMs(stage, () => stage.receives(A, CHOKE)) > 6 * second);
+});
 
 test("a peer that unchokes us again is waited for again", () => {
   const stage = beside({ have: ALL });

@@ -196,6 +196,9 @@ function peersHaveFreeSlots(state: EngineState): boolean {
 function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] {
   const suppliers: Supplier[] = [];
   const { now, options } = state;
+  const { newest } = transfer.wants;
+  // Upload slots rotate, and a file with a fixed deadline has time to wait for one.
+  const waitsForSlots = newest !== undefined && !newest.want.playing && !newest.schedule.isMeasured;
   for (const peer of state.peers.values()) {
     const remote = peer.remote(transfer.content);
     if (!remote || !transfer.geometry.fits(remote.have)) continue;
@@ -210,7 +213,7 @@ function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] 
       peer: peer.id,
       have,
       serving,
-      responsive: !pipeline.snubbed && !peer.refuses(now),
+      responsive: !pipeline.snubbed && (waitsForSlots || !peer.refuses(now)),
       isRanked: transfer.geometry.isPrivate || !peer.isBridged(content),
       freeSlots: serving ? pipeline.freeSlots(now) : 0,
       chunkBytes: pipeline.chunkBytes,
