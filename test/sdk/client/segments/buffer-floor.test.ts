@@ -37,6 +37,15 @@ for (const originMs of [100, 1000, 2500])
     }
   });
 
+test("the time that a slow first segment took is not left for the next ones to wait", () => {
+  const [fast, slow] = [100, 3000].map((firstMs) => {
+    const ramp = new BufferRamp();
+    ramp.budgetMs(VOD, 0, 0);
+    return ramp.budgetMs({ ...VOD, dueInMs: 4000 }, 3000, firstMs);
+  });
+  assert.ok(slow !== undefined && fast !== undefined && slow < fast - 2500, `${slow} and ${fast} ms`);
+});
+
 test("a live segment makes up for what earlier ones have left above the floor, or taken below it", () => {
   const live = { dueInMs: 8000, durationMs: 4000, targetMs: 8000, live: true };
   const ramp = new BufferRamp();

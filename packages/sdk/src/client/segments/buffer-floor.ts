@@ -45,8 +45,10 @@ export class BufferRamp {
     const originFillMs = (floorMs * (1 - spareShare)) / spareShare;
     const growth = floorMs / (originFillMs + spareShare * FILL_DELAY_MS);
     const startsOver = dueInMs < this.#dueInMs - durationMs;
+    // Nothing was played while the first segment loaded, so the origin alone would have gained that time too.
+    const gainedMs = (growth + Number(this.#dueInMs === 0)) * (now - this.#at);
     // The segment itself adds its duration.
-    this.#requiredMs = startsOver ? dueInMs - durationMs : this.#requiredMs + growth * (now - this.#at);
+    this.#requiredMs = startsOver ? dueInMs - durationMs : this.#requiredMs + gainedMs;
     this.#at = now;
     this.#dueInMs = dueInMs;
     return Math.max(0, dueInMs - floorMs + this.#creditMs, (dueInMs - this.#requiredMs) / (1 + growth));
