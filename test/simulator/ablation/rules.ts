@@ -22,22 +22,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
   PiecePicker: {
     "rarest-first": ["transfer/picker.ts", '"file") return «availability» + tie', "0", "kraken", "riders"],
     "urgent-first": ["transfer/picker.ts", "«one.dueAt - now < URGENT_MS»", "false", "page", "crowd"],
-    "live-rarest-first": [
-      "transfer/picker.ts",
-      '«kind === "prefetch" && live»',
-      "false",
-      "live",
-      "live-audience",
-    ],
     "live-random-ties": ["transfer/picker.ts", "(«live» ? tie : 0)", "false", "live", "live-audience"],
-    "stalling-piece-first": [
-      "transfer/picker.ts",
-      "«one.latestAt - now < STALLING_MS»",
-      "false",
-      "vod",
-      "live",
-      "vod-audience",
-    ],
     "window-front": ["transfer/peer-plan.ts", "(«windowed» ? FRONT_SHARE", "false", "long-crowd"],
     "share-urgent-pieces": [
       "transfer/peer-plan.ts",
@@ -58,7 +43,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "skip-late-peers": [
       "transfer/peer-plan.ts",
-      "return «peerMs > Math.max(originMs, latestAt - originLeadMs(transfer, window) - context.now)»",
+      "return «peerMs > Math.max(originMs, this.#fallbackAt(one) - context.now)»",
       "false",
       "page",
       "lossy-page",
@@ -144,15 +129,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "page",
       "lossy-page",
     ],
-    "wait-for-faster-peer": [
-      "transfer/origin-needs.ts",
-      "«expectedAt <= originAt»",
-      "false",
-      "page",
-      "lossy-page",
-      "vod",
-      "live",
-    ],
+    "wait-for-faster-peer": ["transfer/origin-needs.ts", "«expectedAt <= originAt»", "false", "long-crowd"],
     "skip-hopeless-wait": [
       "transfer/origin-needs.ts",
       "«!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)»",
@@ -174,14 +151,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "false",
       "page",
       "few-visitors",
-      "crowd",
-    ],
-    "staggered-backups": [
-      "transfer/origin-needs.ts",
-      "dueAt - «backupLeadMs»",
-      "0",
-      "few-visitors",
-      "together",
       "crowd",
     ],
     "idle-takeover": ["transfer/origin-needs.ts", "(«idleSince» ??", "undefined", "long-crowd"],
@@ -337,20 +306,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
   },
   Choker: {
     "non-reciprocating-last": ["peers/peer.ts", "«this.choked && this.sentInterest»", "false", "riders"],
-    "furthest-behind-first": [
-      "peers/upload-queue.ts",
-      "«AHEAD_WEIGHT * piecesAhead»",
-      "0",
-      "kraken",
-      "riders",
-    ],
-    "upload-rarest-first": [
-      "handlers/uploads.ts",
-      "«state.contents.get(content)?.transfer.availability.of(piece) ?? 0»",
-      "0",
-      "kraken",
-      "riders",
-    ],
+    "furthest-behind-first": ["peers/upload-queue.ts", "0) + «piecesAhead»", "0", "kraken", "riders"],
     "load-shedding": ["handlers/uploads.ts", "«waiting <= 2»", "true", "kraken"],
     "yield-between-requests": ["handlers/uploads.ts", "«yieldsUntil > now»", "false", "riders"],
     "free-rider-pause": [
@@ -418,13 +374,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "evict-only-idle": [
       "handlers/signaling.ts",
       "«!isIdle(redundant, state.now)»",
-      "false",
-      "vod-audience",
-      "live-audience",
-    ],
-    "eager-search": [
-      "handlers/tracker.ts",
-      "«sourceCount(state) === 0»",
       "false",
       "vod-audience",
       "live-audience",

@@ -22,14 +22,13 @@ function servedPeer(pieces: readonly number[], rest: Partial<ServedPeer> = {}): 
 }
 
 const scheduler = new ContributorsFirst({ maxReadsPerPeer: 2, uploadTurnMs: 500 });
-const held = (_: unknown, piece: number) => piece;
 
-test("a free rider gets only what no contributor waits for, however rare its piece", () => {
+test("a free rider gets only what no contributor waits for", () => {
   const rider = servedPeer([1, 1], { freeRider: true });
   const contributor = servedPeer([9]);
-  assert.equal(scheduler.next([rider, contributor], held, 0), contributor);
+  assert.equal(scheduler.next([rider, contributor], 0), contributor);
   contributor.uploads.next();
-  assert.equal(scheduler.next([rider, contributor], held, 0), rider);
+  assert.equal(scheduler.next([rider, contributor], 0), rider);
 });
 
 test("a contributor whose channel is full keeps a free rider waiting too", () => {
@@ -39,64 +38,45 @@ test("a contributor whose channel is full keeps a free rider waiting too", () =>
     [rider, contributor],
     [contributor, rider],
   ])
-    assert.equal(scheduler.next(order, held, 0), undefined);
+    assert.equal(scheduler.next(order, 0), undefined);
 });
 
-test("among contributors the rarest piece goes first, also within one queue", () => {
-  const one = servedPeer([7, 3, 8]);
-  const other = servedPeer([5, 4]);
-  const order: (number | undefined)[] = [];
-  for (let at = scheduler.next([one, other], held, 0); at; at = scheduler.next([one, other], held, 0)) {
-    const request = at.uploads.next();
-    order.push(request?.piece);
-    at.uploads.finishRead(request?.request ?? 0);
-  }
-  assert.deepEqual(order, [3, 4, 5, 7, 8]);
-});
-
-test("a piece that was started is finished before a rarer one", () => {
-  const { uploads } = servedPeer([5, 5, 2]);
-  assert.equal(
-    uploads.rarest(() => 1),
-    1,
+test("a peer's requests are served piece by piece, in the order of their arrival", () => {
+  const { uploads } = servedPeer([7, 3, 7, 8]);
+  assert.deepEqual(
+    Array.from({ length: 4 }, () => uploads.next()?.piece),
+    [7, 7, 3, 8],
   );
-  assert.equal(uploads.next()?.piece, 5);
-  assert.equal(uploads.rarest(held), 5);
-  assert.equal(uploads.next()?.piece, 5);
-  assert.equal(uploads.rarest(held), 2);
 });
 
-test("equal peers take turns, and none waits long behind rarer pieces", () => {
+test("equal peers take turns, and none waits long behind others", () => {
   const [one, other] = [servedPeer([4, 4], { lastReadAt: 10 }), servedPeer([4], { lastReadAt: 5 })];
-  assert.equal(scheduler.next([one, other], held, 20), other);
-  const common = servedPeer([9], { lastReadAt: 0 });
-  assert.equal(scheduler.next([one, common], held, 499), one);
-  assert.equal(scheduler.next([one, common], held, 500), common);
+  assert.equal(scheduler.next([one, other], 20), other);
+  const ahead = servedPeer([9], { lastReadAt: 0, piecesAhead: () => 1 });
+  assert.equal(scheduler.next([one, ahead], 499), one);
+  assert.equal(scheduler.next([one, ahead], 500), ahead);
 });
 
-test("a peer that is behind goes before one that requests a rarer piece", () => {
+test("a peer that is behind goes first", () => {
   const ahead = servedPeer([1], { piecesAhead: () => 30 });
   const behind = servedPeer([3], { piecesAhead: () => 29 });
-  assert.equal(scheduler.next([ahead, behind], held, 0), behind);
+  assert.equal(scheduler.next([ahead, behind], 0), behind);
 });
 
 test("a non-reciprocating peer comes last, but is served before it would snub us", () => {
   const nonReciprocating = servedPeer([1], { nonReciprocating: true });
   const contributor = servedPeer([9], { lastReadAt: 1900, piecesAhead: () => 1000 });
-  assert.equal(scheduler.next([nonReciprocating], held, 0), nonReciprocating);
-  assert.equal(scheduler.next([nonReciprocating, contributor], held, 1999), contributor);
-  assert.equal(scheduler.next([nonReciprocating, contributor], held, 2000), nonReciprocating);
+  assert.equal(scheduler.next([nonReciprocating], 0), nonReciprocating);
+  assert.equal(scheduler.next([nonReciprocating, contributor], 1999), contributor);
+  assert.equal(scheduler.next([nonReciprocating, contributor], 2000), nonReciprocating);
 });
 
 test("reads for one peer are limited, and there are none for a full channel or an empty queue", () => {
   const busy = servedPeer([1, 1, 1]);
   busy.uploads.next();
-  assert.equal(scheduler.next([busy], held, 0), busy);
+  assert.equal(scheduler.next([busy], 0), busy);
   busy.uploads.next();
-  assert.equal(
-    scheduler.next([busy, servedPeer([1], { congested: true }), servedPeer([])], held, 0),
-    undefined,
-  );
+  assert.equal(scheduler.next([busy, servedPeer([1], { congested: true }), servedPeer([])], 0), undefined);
 });
 
 function request(number: number) {

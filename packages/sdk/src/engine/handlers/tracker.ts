@@ -5,7 +5,7 @@ import { announceAllBy, contentOfSwarm, type EngineState, swarmsOf } from "../st
 import { announceFileSwarm, onFileCandidates } from "./file-swarms.ts";
 import { redundantPeer, targetFor } from "./signaling.ts";
 import { aloneInGroup, intervalInGroup } from "./site-group.ts";
-import { missingSources, sourceCount } from "./sources.ts";
+import { missingSources } from "./sources.ts";
 
 /* Announces to the tracker, and the candidates in its responses. */
 
@@ -36,10 +36,7 @@ export function onCandidates(state: EngineState, input: Extract<Input, { type: "
   contents.get(content)?.dialRamp?.onResponse(candidates, state.now);
   const open = contentOfSwarm(state, content);
   if (open && swarmsOf(open)[0] === content) open.members = input.members;
-  if (open?.viewing && candidates.some(({ plays }) => plays)) {
-    open.viewing.hasMatches = true;
-    if (sourceCount(state) === 0) open.viewing.searchEagerly(state.now);
-  }
+  if (open?.viewing && candidates.some(({ plays }) => plays)) open.viewing.hasMatches = true;
   state.replan = true;
 }
 

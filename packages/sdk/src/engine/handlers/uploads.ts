@@ -5,7 +5,7 @@ import type { RejectReason } from "../../protocol/frames/reject.ts";
 import type { RequestFrame } from "../../protocol/frames/request.ts";
 import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
-import { type Availability, type UploadRequest, yields } from "../peers/upload-queue.ts";
+import { type UploadRequest, yields } from "../peers/upload-queue.ts";
 import { admits, type EngineState, newId, paceUploads, report, send } from "../state.ts";
 import { strike } from "./connections.ts";
 import { onLost } from "./downloads.ts";
@@ -60,11 +60,9 @@ export function serveUploads(state: EngineState): number {
   if (waiting.size === 0 || isPlaybackAtRisk(state)) return Number.POSITIVE_INFINITY;
   if (now < state.serveAt) return state.serveAt;
   state.serveAt = 0;
-  const availability: Availability = (content, piece) =>
-    state.contents.get(content)?.transfer.availability.of(piece) ?? 0;
   if (options.shedAfterMs < Number.POSITIVE_INFINITY) shedOldRequests(state);
   while (state.reads.size < options.maxReads) {
-    const peer = state.scheduler.next(waiting, availability, now);
+    const peer = state.scheduler.next(waiting, now);
     if (!peer) break;
     const { freeRider, uploads } = peer;
     const bytes = uploads.front?.length ?? 0;

@@ -11,9 +11,6 @@ export interface UploadRequest {
   readonly at: number;
 }
 
-/** How many connected peers have a piece. */
-export type Availability = (content: ContentId, piece: number) => number;
-
 /** What the peer requested of one piece, in the order of arrival. */
 interface PieceRequests {
   readonly content: ContentId;
@@ -66,27 +63,6 @@ export class UploadQueue {
     else this.#pieces.push({ content, piece, requests: [request] });
     this.#waiting++;
     return true;
-  }
-
-  /**
-   * Moves the rarest piece to the front, and returns how many peers have it; undefined if the queue is empty. A started
-   * piece stays in front, because the peer can forward only whole pieces.
-   */
-  rarest(availability: Availability): number | undefined {
-    const [front] = this.#pieces;
-    if (!front) return undefined;
-    let best = availability(front.content, front.piece);
-    if (front === this.#started) return best;
-    let at = 0;
-    for (let i = 1; i < this.#pieces.length && best > 0; i++) {
-      const { content, piece } = this.#pieces[i] as PieceRequests;
-      const count = availability(content, piece);
-      if (count >= best) continue;
-      best = count;
-      at = i;
-    }
-    if (at > 0) this.#pieces.unshift(...this.#pieces.splice(at, 1));
-    return best;
   }
 
   /** Takes the next request, which is to be read from the store. */
@@ -154,13 +130,9 @@ export class UploadQueue {
   }
 }
 
-/** Decides whose request is read next, and moves that request to the front of the peer's queue. */
+/** Decides whose request is read next. */
 export interface UploadScheduler {
-  next<One extends ServedPeer>(
-    waiting: Iterable<One>,
-    availability: Availability,
-    now: number,
-  ): One | undefined;
+  next<One extends ServedPeer>(waiting: Iterable<One>, now: number): One | undefined;
 }
 
 /** What the scheduler looks at in a peer. */
@@ -182,7 +154,7 @@ export interface ServedPeer {
 
 /**
  * Contributors come first, and free riders get only spare capacity. Among contributors, those furthest behind go first,
- * because they have the fewest pieces to forward; then the rarest piece; then round-robin. A peer that has waited for
+ * because they have the fewest pieces to forward; then round-robin. A peer that has waited for
  * `uploadTurnMs` precedes them all, or it would snub us.
  */
 export class ContributorsFirst implements UploadScheduler {
@@ -194,11 +166,7 @@ export class ContributorsFirst implements UploadScheduler {
     this.#turnMs = options.uploadTurnMs;
   }
 
-  next<One extends ServedPeer>(
-    waiting: Iterable<One>,
-    availability: Availability,
-    now: number,
-  ): One | undefined {
+  next<One extends ServedPeer>(waiting: Iterable<One>, now: number): One | undefined {
     let best: One | undefined;
     let bestRank = 0;
     let contributorsWait = false;
@@ -209,16 +177,13 @@ export class ContributorsFirst implements UploadScheduler {
       if (one.congested || one.uploads.reading >= this.#readsPerPeer) continue;
       if (contributorsWait && one.freeRider) continue;
       const overdue = now - one.lastReadAt >= this.#turnMs * (yields(one) ? YIELDING_TURNS : 1);
-      const rank = overdue ? -1 : rankOf(one, availability);
+      const rank = overdue ? -1 : rankOf(one);
       const sooner = best && (rank - bestRank || one.lastReadAt - best.lastReadAt) < 0;
       if (best && one.freeRider === best.freeRider && !sooner) continue;
       best = one;
       bestRank = rank;
     }
-    if (contributorsWait && best?.freeRider) return undefined;
-    // An overdue peer was chosen regardless of rank, but its own rarest piece still goes first.
-    if (best && bestRank < 0) best.uploads.rarest(availability);
-    return best;
+    return contributorsWait && best?.freeRider ? undefined : best;
   }
 }
 
@@ -230,13 +195,10 @@ export function yields({ nonReciprocating, usesSpare }: ServedPeer): boolean {
 /** A yielding peer ranks last among contributors. It may wait this many turns, just short of snubbing us. */
 const YIELDING_RANK = 1e9;
 const YIELDING_TURNS = 4;
-/** In the rank, being one piece ahead of us counts like this many more replicas of the requested piece. */
-const AHEAD_WEIGHT = 3;
 
-/** The peer of lowest rank is served first. Moves its rarest piece to the front. */
-function rankOf(peer: ServedPeer, availability: Availability): number {
-  const copies = peer.uploads.rarest(availability) ?? 0;
+/** The peer of lowest rank is served first. */
+function rankOf(peer: ServedPeer): number {
   const { front } = peer.uploads;
   const piecesAhead = front ? peer.piecesAhead(front.content) : 0;
-  return (yields(peer) ? YIELDING_RANK : 0) + copies + AHEAD_WEIGHT * piecesAhead;
+  return (yields(peer) ? YIELDING_RANK : 0) + piecesAhead;
 }

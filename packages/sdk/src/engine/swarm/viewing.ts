@@ -4,8 +4,6 @@ import type { Playing } from "../../protocol/signaling/announce.ts";
 /** The interval of announces for more sources. It doubles while they bring too few. */
 const FIRST_SEARCH_MS = 2 * second;
 const LAST_SEARCH_MS = 2 * minute;
-/** The limit for a viewer that has no source, although the tracker knows some. */
-const EAGER_SEARCH_MS = 8 * second;
 /** A position goes stale fastest while it is close to the start, where most viewers are. */
 const FIRST_UPDATE_MS = 10 * second;
 /** Longer than any segment. */
@@ -28,10 +26,6 @@ export class Viewing {
     this.#startedAt = now;
     this.#searchAt = now;
     this.#updateAt = now;
-  }
-
-  searchEagerly(now: number): void {
-    this.#searchAt = Math.min(this.#searchAt, now + EAGER_SEARCH_MS);
   }
 
   /** The player has requested a segment. True if that is worth an announce. */

@@ -9,6 +9,7 @@ import {
   type PlanContext,
   type TransferState,
 } from "./piece-sources.ts";
+import { MAX_LEAD_MS } from "./segment-deadline.ts";
 
 /* Origin fallback: finds the pieces that no peer can send, or that would otherwise miss their deadline. */
 
@@ -44,8 +45,6 @@ type Need = "immediate" | "queued" | "coalesced";
 
 /** The default of `Deadline.coalesceMs`. */
 export const COALESCE_MS = 2 * second;
-/** The maximum lead, however slow the origin is. */
-export const MAX_LEAD_MS = 1 * second;
 const LATE_PEER_MS = 1 * second;
 
 /**
@@ -184,14 +183,10 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   return { needs, takenOver, early: early.pieces, withPeerSource, cancellable, wakeAt };
 }
 
-/** The first backup takes over at most this long before the deadline. */
-const BACKUP_LEAD_MS = 2 * second;
-
 /**
  * Until when a piece waits for peers, before the origin's lead is subtracted. For connected peers that is
- * its deadline; for undiscovered ones, at most the discovery timeout. If it is assigned to another peer, the backups
- * take over in rank order: the first well before the deadline, and each further one after half of the remaining time.
- * Idle backups take over sooner.
+ * its deadline; for undiscovered ones, at most the discovery timeout. If it is assigned to another peer, idle backups
+ * take over sooner, in rank order.
  */
 function waitUntil(
   { transfer, sources, idleSince }: OriginPlanInput,
@@ -200,7 +195,6 @@ function waitUntil(
   if (source === "undiscovered") return Math.min(dueAt, one.discoveryTimeoutAt);
   if (source !== "peer-assigned") return dueAt;
   const rank = sources.rank(one.piece);
-  const backupLeadMs = Math.min(BACKUP_LEAD_MS, (dueAt - one.window.since) / 2) / 2 ** (rank - 1);
   const idleUntil = (idleSince ?? Number.POSITIVE_INFINITY) + rank * transfer.options.backupAfterMs;
-  return Math.min(dueAt - backupLeadMs, idleUntil);
+  return Math.min(dueAt, idleUntil);
 }

@@ -4,9 +4,10 @@ import type { OriginFetchId, OriginReason } from "../io.ts";
 import { isCheaperByRanges, isStream, isWantedCompressed, needsStream } from "./compressed-origin.ts";
 import type { DueWindow } from "./deadlines.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
-import { MAX_LEAD_MS, type OriginNeeds, type OriginPlanInput, originNeeds } from "./origin-needs.ts";
+import { type OriginNeeds, type OriginPlanInput, originNeeds } from "./origin-needs.ts";
 import { originReason } from "./origin-reason.ts";
 import { isKnownPeer, type TransferState } from "./piece-sources.ts";
+import { MAX_LEAD_MS } from "./segment-deadline.ts";
 
 /** A range to request from the origin, in pieces. */
 export interface OriginRun {

@@ -4,8 +4,9 @@ import type { Geometry } from "../../content/geometry.ts";
 import { inRun, type PieceRun } from "../../protocol/piece-run.ts";
 import { compressionRatio, tailOnPeers } from "./compressed-origin.ts";
 import type { DuePiece } from "./deadlines.ts";
-import { COALESCE_MS, isSmall, MAX_LEAD_MS, originLeadMs } from "./origin-needs.ts";
+import { COALESCE_MS, isSmall, originLeadMs } from "./origin-needs.ts";
 import type { PlanContext, Supplier, TransferState } from "./piece-sources.ts";
+import { MAX_LEAD_MS } from "./segment-deadline.ts";
 
 /** A chunk to request from a peer. */
 export interface ChunkRequest {
@@ -241,7 +242,8 @@ class UnrequestedPieces {
   }
 
   /** True if the origin would send the piece before a peer that needs `peerMs`, which would waste the peer's upload. */
-  #isLeftToOrigin({ piece, dueAt, latestAt, window }: DuePiece, at: number, peerMs: number): boolean {
+  #isLeftToOrigin(one: DuePiece, at: number, peerMs: number): boolean {
+    const { piece, dueAt, window } = one;
     const { transfer, context } = this.#input;
     const { geometry, origin } = transfer;
     const resource = geometry.resourceOf(piece);
@@ -253,10 +255,17 @@ class UnrequestedPieces {
     if (window.peersFirstMs) return false;
     const originMs = origin.deliveryMs(this.#index.bytesBefore[at] as number, context);
     const next = this.#originNext(piece);
-    if (next === undefined)
-      return peerMs > Math.max(originMs, latestAt - originLeadMs(transfer, window) - context.now);
+    if (next === undefined) return peerMs > Math.max(originMs, this.#fallbackAt(one) - context.now);
     // Peers may take pieces that are not due soon; the origin request is then cancelled there.
     const canWait = dueAt - COALESCE_MS > context.now && piece >= next + ORIGIN_RESERVED_PIECES;
     return !canWait && peerMs + COVERED_MARGIN_MS > originMs;
+  }
+
+  /** When the origin takes a piece over from a peer. A segment's unfinished pieces fall back together, which takes longer than one. */
+  #fallbackAt({ piece, latestAt, window }: DuePiece): number {
+    const { transfer } = this.#input;
+    const others = window.kind === "playing" ? transfer.pieces.downloads.size : 0;
+    const othersMs = (others * transfer.geometry.length(piece) * second) / window.bytesPerSecond;
+    return latestAt - originLeadMs(transfer, window) - othersMs;
   }
 }

@@ -21,7 +21,6 @@ interface RankContext {
 
 /** A deadline this close overrides rarity. */
 const URGENT_MS = 4 * second;
-const STALLING_MS = 2.5 * second;
 /** Urgent pieces rank below all others. */
 const URGENT_RANK = -1e9;
 
@@ -48,11 +47,8 @@ export class RarestFirst implements Picker {
     const mixed = Math.imul(Math.floor(one.piece / this.#runPieces) ^ this.#salt, 0x9e3779b1);
     const tie = ((mixed ^ (mixed >>> 15)) >>> 0) / 2 ** 32;
     if (kind === "file") return availability + tie;
-    // A live segment's first holder has to upload each piece only once if its neighbours take different ones.
-    if (kind === "prefetch" && live) return availability + tie;
-    // A player needs the whole segment, so only a piece that would stall its request goes by its own deadline.
-    const at = one.latestAt - now < STALLING_MS ? one.latestAt : endsAt;
-    return (kind === "playing" ? URGENT_RANK : 0) + at - now + availability + (live ? tie : 0);
+    // A player needs the whole segment. A live one's first holder uploads each piece only once if its neighbours take different ones.
+    return (kind === "playing" ? URGENT_RANK : 0) + endsAt - now + availability + (live ? tie : 0);
   }
 
   urgent(one: DuePiece, now: number): boolean {

@@ -33,7 +33,7 @@ export function segmentDeadline(segment: SegmentFacts, audience: Audience): Dead
   const bytesPerSecond =
     origin?.bytesPerSecond ?? segment.assumedBytesPerSecond ?? UNMEASURED_BYTES_PER_SECOND;
   const minBytesPerSecond = bytesPerSecond / (isShort(earlier) ? SHORT_BUFFER_MARGIN : ORIGIN_MARGIN);
-  const responseMs = Math.max(0, (origin?.firstByteMs ?? 0) - ORIGIN_LEAD_MS);
+  const responseMs = Math.max(0, (origin?.firstByteMs ?? 0) - MAX_LEAD_MS);
   const waitMs = budgetMs - (responseMs + (Math.min(bytes, lengthBytes) * second) / minBytesPerSecond);
 
   // 3. A viewer who serves others falls back earlier.
@@ -95,7 +95,7 @@ const ORIGIN_MARGIN = 1.25;
 const SHORT_BUFFER_MARGIN = 2.5;
 const SHORT_BUFFER_MS = 4.5 * second;
 /** The engine sends the origin request earlier by the origin's response time, up to this. */
-const ORIGIN_LEAD_MS = 1 * second;
+export const MAX_LEAD_MS = 1 * second;
 /** A range takes along only what is about to fall back too. The other blocks of a live segment are left to other viewers. */
 const LIVE_COALESCE_MS = second / 4;
 const UNMEASURED_BYTES_PER_SECOND = 1_000_000;
