@@ -10,11 +10,11 @@ export const VISITS = {
   "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 33_000 },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
-    budget: 181_000,
+    budget: 180_000,
   },
   "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 20_500 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
-    budget: 196_000,
+    budget: 195_000,
   },
 };

@@ -79,6 +79,7 @@ export async function openSeedPeer(parts: SeedPeerParts): Promise<SeedPeer> {
         open,
         isConnected,
         tokens: new Tokens(swarm.token),
+        sha256: platform.hasher,
         titleOf,
         admit: (peer, contents) => session.input({ type: "admitted", peer, contents }),
       },

@@ -6,6 +6,7 @@ import { minute, second } from "#sdk/base/time.ts";
 import { GuardedTracker } from "#sdk/client/admission/guarded-tracker.ts";
 import { Tokens } from "#sdk/client/admission/tokens.ts";
 import type { TrackerEvents } from "#sdk/engine/ports.ts";
+import { syncSha256 } from "#sdk/platform/sync-sha256.ts";
 import { refusal } from "#sdk/platform/tracker/connection.ts";
 import { peerNo } from "../../../support/engine/stage.ts";
 import { contentNo, dialNo } from "../../../support/signaling/identities.ts";
@@ -36,6 +37,7 @@ async function stage(t: TestContext) {
   const tracker = new GuardedTracker(
     {
       tokens: new Tokens(() => page.token),
+      sha256: async (bytes) => syncSha256(bytes),
       titleOf: (swarm) =>
         swarm === FILE
           ? undefined
@@ -68,9 +70,10 @@ async function stage(t: TestContext) {
   );
   t.after(() => tracker.close());
   const server = () => connections.at(-1) ?? assert.fail();
-  const welcome = (expiresInMs = 10 * minute, allows = true) => {
+  const welcome = async (expiresInMs = 10 * minute, allows = true) => {
     server().events.onGuard?.({ expiresInMs });
     server().events.onUp();
+    await settled();
     for (const swarm of allows ? server().swarms : []) server().events.onPeers(swarm, [], minute);
   };
   for (const swarm of [TITLE, TRACK, FILE]) tracker.announce(swarm, ANNOUNCEMENT);
@@ -97,7 +100,7 @@ async function stage(t: TestContext) {
 test("only guarded twins of titles and tracks are announced, and only a title admits", async (t) => {
   const { page, server, welcome, dial, vouch } = await stage(t);
   assert.equal(server().swarms.length, 0);
-  welcome();
+  await welcome();
   assert.deepEqual(
     server().swarms.map((swarm) => [TITLE, TRACK, FILE].includes(swarm)),
     [false, false],
@@ -109,9 +112,18 @@ test("only guarded twins of titles and tracks are announced, and only a title ad
   assert.deepEqual(page.admitted, [TITLE]);
 });
 
+test("a swarm that is left before its id is computed is not joined, and one that is announced twice is joined once", async (t) => {
+  const { tracker, server, welcome } = await stage(t);
+  const welcomed = welcome();
+  tracker.leave(TRACK);
+  tracker.announce(TITLE, ANNOUNCEMENT);
+  await welcomed;
+  assert.equal(server().swarms.length, 1);
+});
+
 test("an admission outlasts the signaling server, and ends with the peer's token", async (t) => {
   const { page, server, welcome, dial, vouch, wait } = await stage(t);
-  welcome();
+  await welcome();
   dial();
   vouch(2 * minute);
   server().events.onDown();
@@ -123,7 +135,7 @@ test("an admission outlasts the signaling server, and ends with the peer's token
 
 test("an admission is extended before it ends, and forgotten after the peer has left", async (t) => {
   const { page, server, welcome, dial, vouch, wait } = await stage(t);
-  welcome(60 * minute);
+  await welcome(60 * minute);
   dial();
   vouch(2 * minute);
   await wait(110 * second);
@@ -138,12 +150,12 @@ test("an admission is extended before it ends, and forgotten after the peer has 
 
 test("the next token replaces the connection before the expiry, without a down, and the same token does not", async (t) => {
   const { page, connections, welcome, wait } = await stage(t);
-  welcome(2 * minute);
+  await welcome(2 * minute);
   await wait(70 * second);
   assert.equal(connections.length, 1);
   page.token = "second";
   await wait(30 * second);
-  welcome();
+  await welcome();
   assert.deepEqual(
     connections.map(({ token, swarms, isClosed }) => [token, swarms.length, isClosed]),
     [
@@ -161,13 +173,13 @@ test("a refused title gets another token once, and is then reported once; a refu
     server().events.onRefused(refusal({ type: "error", code: "content-not-allowed", message: "", about }));
     await settled();
   };
-  welcome(minute, false);
+  await welcome(minute, false);
   page.token = "second";
   await refuse(1);
   assert.equal(connections.length, 1);
   await refuse(0);
   assert.deepEqual([server().token, page.events], ["second", ["up"]]);
-  welcome(minute, false);
+  await welcome(minute, false);
   page.token = "third";
   await refuse(0);
   await refuse(0);
@@ -176,7 +188,7 @@ test("a refused title gets another token once, and is then reported once; a refu
 
 test("a title that is refused twice under the old token gets the new one, and nothing is reported", async (t) => {
   const { page, server, welcome } = await stage(t);
-  welcome(minute, false);
+  await welcome(minute, false);
   page.token = "second";
   const { events, swarms } = server();
   const about = { content: swarms[0] ?? assert.fail() };

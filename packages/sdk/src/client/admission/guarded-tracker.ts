@@ -3,8 +3,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { type ContentId, parseContentId } from "../../base/ids.ts";
 import { minute } from "../../base/time.ts";
 import type { Announcement } from "../../engine/io.ts";
-import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
-import { syncSha256 } from "../../platform/sync-sha256.ts";
+import type { Hasher, Tracker, TrackerEvents } from "../../engine/ports.ts";
 import type { Token } from "../../platform/tracker/connection.ts";
 import type { ErrorMessage, UnreachableCause } from "../../protocol/signaling/index.ts";
 import { MAX_TITLE_URL_LENGTH } from "../../protocol/signaling/limits.ts";
@@ -26,6 +25,7 @@ export interface SwarmTitle {
 export interface GuardedTrackerPorts extends Pick<AdmissionsPorts, "isConnected" | "admit"> {
   readonly open: OpenWithToken;
   readonly tokens: Tokens;
+  readonly sha256: Hasher;
   /** Undefined for a swarm that is not to be joined, such as a file swarm. */
   readonly titleOf: (swarm: ContentId) => SwarmTitle | undefined;
 }
@@ -78,9 +78,9 @@ export class GuardedTracker implements Tracker {
     this.#announced.set(swarm, announcement);
     // A canonical URL depends on the server's welcome.
     if (!this.#informed) return;
-    const guarded = this.#guarded.get(swarm) ?? this.#guard(swarm);
+    const guarded = this.#guarded.get(swarm);
     if (guarded) this.#informed.announce(guarded.id, { ...announcement, title: guarded.title });
-    else this.#events.onPeers(swarm, [], UNJOINED_INTERVAL_MS);
+    else void this.#guard(swarm);
   }
 
   leave(swarm: ContentId): void {
@@ -229,14 +229,18 @@ export class GuardedTracker implements Tracker {
     else this.#events.onRefused(error);
   }
 
-  #guard(content: ContentId): Guarded | undefined {
+  async #guard(content: ContentId): Promise<void> {
     const { url } = this.#ports.titleOf(content) ?? {};
-    if (url === undefined || url.length > MAX_TITLE_URL_LENGTH) return undefined;
+    if (url === undefined || url.length > MAX_TITLE_URL_LENGTH)
+      return this.#events.onPeers(content, [], UNJOINED_INTERVAL_MS);
     const title = { content, url };
-    const id = parseContentId(toHex(syncSha256(new TextEncoder().encode(guardedSwarmName(title)))));
-    const guarded: Guarded = { id, title, isJoined: false, onRefusal: "renew" };
-    this.#guarded.set(content, guarded);
-    return guarded;
+    const digest = await this.#ports.sha256(new TextEncoder().encode(guardedSwarmName(title)));
+    // The swarm may have been left, or announced again, meanwhile.
+    const announcement = this.#announced.get(content);
+    if (!announcement || this.#guarded.has(content)) return;
+    const id = parseContentId(toHex(digest));
+    this.#guarded.set(content, { id, title, isJoined: false, onRefusal: "renew" });
+    this.announce(content, announcement);
   }
 
   #admitsOf(guarded: Guarded | undefined): readonly ContentId[] {

@@ -1,4 +1,5 @@
 import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
+import { sha256 } from "../../platform/crypto.ts";
 import { abortable } from "../../platform/timers.ts";
 import type { Hooks, Plugin, PluginSession } from "../plugin.ts";
 import type { SessionContext } from "../session-parts.ts";
@@ -37,6 +38,7 @@ function setUp(context: SessionContext): Hooks {
       {
         open,
         tokens,
+        sha256,
         titleOf: (swarm) => titleOf(swarm, session?.contents.all ?? [], context),
         isConnected: (id) => !!session?.engine.peers().some(({ peer }) => peer === id),
         admit: (peer, contents) => session?.engine.input({ type: "admitted", peer, contents }),
