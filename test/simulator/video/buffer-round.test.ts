@@ -4,9 +4,14 @@ import { second } from "#sdk/base/time.ts";
 import { casesOf } from "../../support/full.ts";
 import { type BufferPlan, bufferRound, randomBufferPlan } from "./buffer-round.ts";
 
-/** In the live round of seed 44, a peer falls silent just after the origin request was cancelled for it. */
+/**
+ * In the live round of seed 44, a peer falls silent just after the origin request was cancelled for it. In that of 48, one sample makes
+ * the origin look slow. In the VOD round of 14, the first segment is slow.
+ */
 const SEEDS = new Set([
+  14,
   44,
+  48,
   ...casesOf(
     Array.from({ length: 150 }, (_, at) => at + 1),
     8,

@@ -222,8 +222,9 @@ function fullOriginWaits(segment: SegmentFacts): Partial<Record<"small" | "large
   const beforeTimeoutMs = Math.max(timeoutMs / 2, timeoutMs - originMs);
   const sparingMs = Math.min(MAX_WAIT_MS, beforeTimeoutMs, Math.max(budgetMs, originMs));
 
-  // The origin barely keeps up with playback.
-  const isOriginBehind = isOriginSlow && !keepsUp(aloneMs);
+  // The origin barely keeps up with playback. If slower peers make segments late, it is used again, and so measured again.
+  const arePeersWorse = peersMs > Math.max(aloneMs, durationMs) && segment.earlyMs > MIN_RESERVE_MS;
+  const isOriginBehind = isOriginSlow && !keepsUp(aloneMs) && !arePeersWorse;
   if (isOriginBehind) return { small: sparingMs };
 
   // A live viewer has just joined. Peers that are known to be too slow would upload what the origin then sends as well.
