@@ -30,6 +30,8 @@ test("a viewer gets from its first announce to its first chunk in a fixed number
   assert.ok((await stats(second)).peerBytes > 0);
 
   const scripts = new Set(stage.site.log.requests().map(({ path }) => path));
+  // A page loads this one if its first frame comes before its first peer, and no connection waits for it.
+  scripts.delete("/rivulet-waiting-reports.js");
   assert.deepEqual([...scripts].sort(), ["/rivulet-viewer.js", "/rivulet-worker.js"]);
   const sent = (await second.page.evaluate("sent")) as string[];
   const count = (type: string) => sent.filter((one) => one === type).length;
