@@ -186,7 +186,10 @@ const theLab = {
   async connectionsInMemory(): Promise<number> {
     const pause = () => new Promise((resolve) => setTimeout(resolve, 100));
     const isGathering = ({ connection }: Held) => connection.iceGatheringState !== "complete";
-    while ([...held.values()].some(isGathering)) await pause();
+    for (let i = 0; [...held.values()].some(isGathering); i++) {
+      if (i === 600) throw new Error("ICE gathering did not end.");
+      await pause();
+    }
     const connections = [...held.values()].map(({ connection }) => new WeakRef(connection));
     const links = [...held.values()].map(({ link }) => link);
     for (const link of links) link.close();
