@@ -32,6 +32,7 @@ const PARTS = {
 };
 /** These load before it, so `rivulet.js` has their hashes. */
 const EARLY = {
+  advice: "page/advice/index.ts",
   beacon: "entries/beacon-script.ts",
   diagnosis: "page/diagnosis.ts",
   spill: "page/presence/spill.ts",

@@ -1,4 +1,10 @@
-import { type FallbackReason, REASON_TEXTS, rankReasons, type VisitGroup } from "@rivulet/sdk/protocol";
+import {
+  type ContentKind,
+  type FallbackReason,
+  REASON_TEXTS,
+  rankReasons,
+  type VisitGroup,
+} from "@rivulet/sdk/protocol";
 import { html, setText } from "./element.ts";
 import type { LiveStats } from "./live.ts";
 
@@ -52,7 +58,7 @@ interface Words {
   readonly text: string;
 }
 
-function wordsFor(notice: Notice): Words | undefined {
+function wordsFor(notice: Notice, content: ContentKind): Words | undefined {
   switch (notice.kind) {
     case "starting":
       return { title: "Starting", text: "Discovering peers." };
@@ -84,7 +90,8 @@ function wordsFor(notice: Notice): Words | undefined {
         text: "This browser cached the files on an earlier visit.",
       };
     case "reason": {
-      const { label, why, advice } = REASON_TEXTS[notice.reason];
+      const { label, why, ...texts } = REASON_TEXTS[notice.reason];
+      const advice = texts[content] ?? texts.advice;
       // The advice for a lone visitor is out of date once a peer is connected.
       const text = notice.reason === "alone" ? why : `${why} ${advice}`;
       return { title: `Why from the origin: ${label.toLowerCase()}`, text };
@@ -103,8 +110,8 @@ export class NoticeBox {
     this.element.append(this.#title, this.#text);
   }
 
-  show(notice: Notice): void {
-    const words = wordsFor(notice);
+  show(notice: Notice, content: ContentKind): void {
+    const words = wordsFor(notice, content);
     this.element.hidden = words === undefined;
     this.element.dataset.kind = notice.kind;
     if (!words) return;

@@ -107,7 +107,7 @@ export class Panel {
       problem: this.#problem,
       originOnly: this.#rivulet?.error?.message,
     };
-    this.#notice.show(chooseNotice(situation));
+    this.#notice.show(chooseNotice(situation), document.querySelector("video") ? "video" : "files");
     if (stats) this.#show(stats);
   }
 

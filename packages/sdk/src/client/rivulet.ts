@@ -4,6 +4,7 @@ import { isInstance } from "../base/realms.ts";
 import { VERSION } from "../base/version.ts";
 import { warnInConsole, warnOfDestroyed } from "../platform/console.ts";
 import { isIpfs, parseUrl, resolveUrl } from "../platform/urls.ts";
+import type { Problem } from "../protocol/advice/problems.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 import { Logins } from "./admission/logins.ts";
 import { type Bundle, noLoader } from "./bundle.ts";
@@ -18,6 +19,7 @@ import type { OpenManifest } from "./manifest/open-manifest.ts";
 import { type PrefetchUrls, type Wishes, withNamed } from "./next-page/wishes.ts";
 import { checkManifestUrl } from "./option-checks.ts";
 import type { GivenOptions, SearchOptions } from "./options.ts";
+import { pageNotes } from "./page-notes.ts";
 import { provided } from "./plugin.ts";
 import { checkPlaylist, checkUpload } from "./policy/seeding-arguments.ts";
 import type { Sharing } from "./policy/sharing.ts";
@@ -456,8 +458,9 @@ export abstract class Rivulet {
     return this.#ipfs;
   }
 
-  #problem(error: RivuletError): void {
-    if (!this.#environment.isServer) warnInConsole(error);
+  #problem(error: Problem): void {
+    const isSaid = error.advice && error.advice.cause === pageNotes().cause;
+    if (!this.#environment.isServer && !isSaid) warnInConsole(error);
     this.#emitter.emit("problem", error);
   }
 }

@@ -32,7 +32,9 @@ export {
 export {
   type CheckedSegment,
   type FollowedTrack,
+  IGNORE_HEADER,
   type LoadedFolder,
+  MAX_FIRST_SEGMENTS,
   MAX_LOADED_FILES,
   MAX_SEGMENT_QUERY_BYTES,
   MAX_WANTED_SEGMENTS,
@@ -44,5 +46,6 @@ export {
 } from "./segment-query.ts";
 export { unsigned } from "./signed-urls.ts";
 export { canonicalUrl, type IgnoreRules, withoutPlayerParameters, withoutSession } from "./stream-urls.ts";
+export { type UrlDifference, urlDifference } from "./url-difference.ts";
 export { normalizePath } from "./url-path.ts";
 export { withoutParameters } from "./url-query.ts";

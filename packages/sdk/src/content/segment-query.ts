@@ -4,6 +4,7 @@
  *   { "viewer": "…", "title"?: "…", "live"?: true, "connected"?: true, "waiting"?: true, "token"?: "auth",
  *     "follow"?: { "track": "https://cdn.example/video/s*.m4s", "group": "video" },
  *     "check"?: { "url": …, "range"?: …, "root": <base64url>, "optional"?: true },
+ *     "first"?: [ { "url": …, "range"?: …, "root": <base64url> }, … ],
  *     "wanted": [ { "url": "https://cdn.example/video/7.m4s", "range"?: { "offset": 4096, "sizeBytes": 150000 } }, … ],
  *     "loaded": [ { "folder": "https://cdn.example/video/", "files": ["6.m4s"], "originBytes": 150000, "peerBytes": 0 }, … ] }
  */
@@ -19,6 +20,8 @@ export interface SegmentQuery {
   readonly waiting?: boolean | undefined;
   readonly follow?: FollowedTrack | undefined;
   readonly check?: CheckedSegment | undefined;
+  /** The first segments that the viewer got, each sent once. They show the service whether viewers' URLs differ. */
+  readonly first?: readonly CheckedSegment[] | undefined;
   /** In playback order. */
   readonly wanted: readonly NamedSegment[];
   /** What the viewer has loaded since its last request. */
@@ -64,6 +67,9 @@ export interface LoadedFolder {
 export const NAMED_SEGMENTS = 6;
 /** Of the response to a query with `follow`. It is not in the list, which many viewers share. */
 export const TICKET_HEADER = "rivulet-ticket";
+/** Of a response without hashes, to a viewer whose URLs differ from those of others: the flags that would fix that. */
+export const IGNORE_HEADER = "rivulet-ignore";
+export const MAX_FIRST_SEGMENTS = 4;
 export const MAX_WANTED_SEGMENTS = 8;
 export const MAX_LOADED_FILES = 1024;
 export const MAX_SEGMENT_QUERY_BYTES = 256 * 1024;

@@ -24,6 +24,7 @@ const IMPORTS: { readonly [Name in keyof Modules]: () => Promise<Modules[Name]> 
   worker: () => import("./worker-script.ts"),
   spill: () => import("../page/presence/spill.ts"),
   stored: () => import("../page/stored-segments.ts"),
+  advice: () => import("../page/advice/index.ts"),
   diagnosis: () => import("../page/diagnosis.ts"),
   "waiting-reports": () => import("../client/stats/waiting-reports.ts"),
   chain: () => import("../video/chain/index.ts"),

@@ -1,6 +1,6 @@
-import { RivuletError } from "../base/errors.ts";
-import { warnInConsole } from "../platform/console.ts";
-import { pageSource } from "../video/players/page-source.ts";
+import { pageNotes } from "../client/page-notes.ts";
+import { adapterTooEarly } from "../protocol/advice/player-advice.ts";
+import { pageSource, tell } from "../video/players/page-source.ts";
 import { installVideojs } from "../video/players/videojs-adapter.ts";
 import type { VideojsLibrary } from "../video/players/videojs-api.ts";
 
@@ -9,7 +9,8 @@ import type { VideojsLibrary } from "../video/players/videojs-api.ts";
 declare const window: { readonly videojs?: VideojsLibrary };
 
 if (window.videojs) installVideojs(window.videojs, pageSource);
-else
-  warnInConsole(
-    new RivuletError("bad-option", "window.videojs is undefined. Load rivulet-videojs.js after Video.js."),
-  );
+else {
+  const advice = adapterTooEarly("Video.js", "rivulet-videojs.js");
+  pageNotes().advice = advice;
+  tell(advice);
+}

@@ -17,6 +17,9 @@ import { type Identity, sha256, webCryptoSha256 } from "../platform/crypto.ts";
 import { marked } from "../platform/origin/mark.ts";
 import { cannotConnect, refusal } from "../platform/tracker/connection.ts";
 import { checkWebRtc } from "../platform/webrtc/support.ts";
+import { nativePlayback } from "../protocol/advice/player-advice.ts";
+import { asProblem } from "../protocol/advice/problems.ts";
+import type { WelcomeMessage } from "../protocol/signaling/index.ts";
 import type { Obstacle } from "./obstacle.ts";
 
 export { VERSION as version } from "../base/version.ts";
@@ -26,7 +29,14 @@ interface BlockedVisit {
   readonly options: GivenOptions;
   readonly isWanted: boolean;
   readonly page: { readonly signal: AbortSignal; readonly emitter: Emitter<RivuletEvents> };
-  readonly waiting: { readonly presence: { readonly identity: Promise<Identity> } } | undefined;
+  readonly waiting:
+    | {
+        readonly presence: {
+          readonly identity: Promise<Identity>;
+          readonly welcome: WelcomeMessage | undefined;
+        };
+      }
+    | undefined;
   wake(): void;
 }
 
@@ -54,10 +64,7 @@ export async function explain(obstacle: Obstacle, visit: BlockedVisit): Promise<
 async function errorOf(obstacle: Obstacle, visit: BlockedVisit): Promise<RivuletError | undefined> {
   switch (obstacle.is) {
     case "native-playback":
-      return new RivuletError(
-        "segments-unlisted",
-        "The browser plays this HLS stream itself, so it comes from the origin. Prefer hls.js where Hls.isSupported() is true, or set data-worker.",
-      );
+      return asProblem("segments-unlisted", nativePlayback());
     case "refused":
       return refusal(obstacle.message);
     case "cannot-connect":
@@ -68,7 +75,9 @@ async function errorOf(obstacle: Obstacle, visit: BlockedVisit): Promise<Rivulet
     case "unlisted": {
       const { manifest: url, segment } = obstacle;
       const error = await manifestError(url);
-      return error ? notFound(url, error) : notListed(segment, [{ file: { url }, manifest: {} }]);
+      return error
+        ? notFound(obstacle, error, visit.waiting?.presence.welcome?.manifests)
+        : notListed(segment, [{ file: { url }, manifest: {} }]);
     }
     case "own-tokens":
       return void reportToken(obstacle, visit).catch(() => undefined);

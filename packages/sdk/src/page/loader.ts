@@ -19,6 +19,7 @@ export interface Modules extends Record<ExtensionName, unknown> {
   readonly worker: Awaited<ReturnType<LoadWorkerScript>>;
   readonly spill: typeof import("./presence/spill.ts");
   readonly stored: typeof import("./stored-segments.ts");
+  readonly advice: typeof import("./advice/index.ts");
   readonly diagnosis: typeof import("./diagnosis.ts");
   readonly "waiting-reports": QualityScript & { readonly start: StartWaiting };
 }

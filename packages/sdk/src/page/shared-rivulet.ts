@@ -6,6 +6,7 @@ import { pageEmitter, type RivuletEvents } from "../client/events.ts";
 import type { RivuletState } from "../client/lifecycle.ts";
 import { type PrefetchUrls, type Wish, withNamed } from "../client/next-page/wishes.ts";
 import type { GivenOptions, SearchOptions } from "../client/options.ts";
+import { pageNotes } from "../client/page-notes.ts";
 import { checkPlaylist, checkUpload } from "../client/policy/seeding-arguments.ts";
 import type { Sharing, SharingPolicy } from "../client/policy/sharing.ts";
 import { checkMeasured, type PlayerState } from "../client/quality/measured-media.ts";
@@ -31,7 +32,7 @@ export interface TabEnvironment
   /** With `gateways`: fetches `ipfs:` URLs, which needs neither an engine nor consent. */
   readonly ipfs?: Promise<typeof fetch> | undefined;
   /** Called once. Resolves when the page is awake. Rejects when it cannot share. */
-  join(parts: PageParts): Promise<AwakePage>;
+  join(parts: PageParts, rivulet: SharedRivulet): Promise<AwakePage>;
   /** Starts the engine now, or with the visitor's consent. */
   wake(): void;
   /** Settles when a request has waited long enough for `join`. False: it must not wait for the engine either. */
@@ -83,14 +84,17 @@ export class SharedRivulet {
       if (environment.pageUrl) warnInConsole(error);
       this.#emitter.emit("problem", error);
     };
-    const joining = environment.join({
-      signal,
-      emitter: this.#emitter,
-      eventNames: this.#eventNames,
-      stoppedTitles: this.#stoppedTitles,
-      named: () => this.#named,
-      onFail,
-    });
+    const joining = environment.join(
+      {
+        signal,
+        emitter: this.#emitter,
+        eventNames: this.#eventNames,
+        stoppedTitles: this.#stoppedTitles,
+        named: () => this.#named,
+        onFail,
+      },
+      this,
+    );
     joining.then((joined) => {
       this.#joined = joined;
     }, onFail);
@@ -114,6 +118,7 @@ export class SharedRivulet {
     const url = request?.url ?? this.#absolute(String(input));
     const send = async () =>
       ((url.startsWith("ipfs:") && (await environment.ipfs)) || fetch)(request ?? url, init);
+    if (playback && !playback.bytes) pageNotes().segment = { url, playback };
     if (playback && this.#destroyed.signal.aborted) warnOfDestroyed();
     this.#stoppedTitles.delete(playback?.playlist ?? "");
     if (!environment.hasConsent || this.#hasEnded || !/^get$/i.test(method)) return send();

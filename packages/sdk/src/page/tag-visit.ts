@@ -1,7 +1,9 @@
 import { attempt } from "../base/attempt.ts";
 import { RivuletError } from "../base/errors.ts";
+import { servedResources } from "../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { parseUrl } from "../platform/urls.ts";
+import { isBackground } from "./advice/symptoms.ts";
 import type { AwakePage } from "./awake-page.ts";
 import type { Beacon } from "./beacon.ts";
 import type { ElementServer } from "./element-server.ts";
@@ -65,9 +67,10 @@ export class TagVisit extends Visit {
   }
 
   /** The browser's own HLS player is shared through the Service Worker alone. */
-  playsNatively(): void {
+  playsNatively(video: HTMLVideoElement): void {
     if (this.#hasServiceWorker) this.wake();
-    else this.explain({ is: "native-playback" });
+    else if (!isBackground(video) && servedResources(this.options)(video.currentSrc))
+      this.explain({ is: "native-playback" });
   }
 
   protected get waitingSite(): WaitingSite {

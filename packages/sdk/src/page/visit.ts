@@ -16,16 +16,20 @@ import { deferred, within } from "../platform/timers.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
+import { Symptoms } from "./advice/symptoms.ts";
 import type { AwakePage, PageParts } from "./awake-page.ts";
 import type { Obstacle } from "./obstacle.ts";
 import type { Spill } from "./presence/held-segments.ts";
 import { WaitingPage, type WaitingSite } from "./presence/waiting-page.ts";
-import type { TabEnvironment } from "./shared-rivulet.ts";
+import type { SharedRivulet, TabEnvironment } from "./shared-rivulet.ts";
 import { VisitState } from "./visit-state.ts";
 
 /** Decides when an instance loads its engine, and stands in for it until then. A script tag and a module differ in `open`. */
 export abstract class Visit extends VisitState implements TabEnvironment {
   hasConsent = false;
+  /** Set while the page could share. */
+  declare symptoms: Symptoms | undefined;
+  #rivulet!: SharedRivulet;
   readonly #started = deferred();
   readonly #woken = deferred();
   /** A player has so much buffered that loading the engine does not stall it. */
@@ -64,6 +68,10 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       this.#checked = this.scripts.load("diagnosis").then(({ checkPage }) => checkPage(given, this.base));
     this.allow();
     if (!canShare) return;
+    this.symptoms = new Symptoms(this.#rivulet, this, {
+      ...this.page,
+      load: () => this.scripts.load("advice"),
+    });
     if (Number(pageStorage.read("segments")) > Date.now())
       this.scripts.load("stored").then(
         ({ serveStored }) => serveStored(this),
@@ -89,7 +97,8 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     this.#woken.resolve();
   }
 
-  join(page: PageParts): Promise<AwakePage> {
+  join(page: PageParts, rivulet: SharedRivulet): Promise<AwakePage> {
+    this.#rivulet = rivulet;
     this.page = page;
     return this.awake;
   }
@@ -100,6 +109,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     const timeoutAt = performance.now() + waitMs;
     if (playback) {
       this.waiting?.played(url, segment);
+      this.symptoms?.lookSoon();
       this.hasPlayer = true;
       // An engine that is only starting has no peers, so nothing that playback waits for waits for it.
       if (this.#isLazy && playback.dueInMs <= engineBufferMs(this.#engineLoadMs, playback)) return false;
@@ -135,6 +145,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   measure(media: HTMLMediaElement, player: PlayerState = {}): void {
     this.hasPlayer = true;
+    this.symptoms?.lookSoon();
     this.quality.measure(media, player);
   }
 

@@ -3,6 +3,7 @@ import { second } from "../base/time.ts";
 import type { RivuletEvents } from "../client/events.ts";
 import type { Sharing } from "../client/policy/sharing.ts";
 import type { RivuletStats } from "../client/stats/statistics.ts";
+import type { Advice } from "../protocol/advice/causes.ts";
 import type { AllWords } from "./words.ts";
 
 /** What the panel reads: a `Rivulet`, or anything of its shape. */
@@ -21,7 +22,10 @@ export interface PanelSource {
 }
 
 /** Read once for all parts, since the source computes its stats whenever they are read. */
-export type Snapshot = Pick<PanelSource, "stats" | "state" | "role" | "sharing">;
+export interface Snapshot extends Pick<PanelSource, "stats" | "state" | "sharing"> {
+  /** Why the page saves nothing. */
+  readonly found: readonly Advice[];
+}
 
 /** One part of the panel. */
 export interface Part {
@@ -65,14 +69,17 @@ export function createContext(language: string, words: AllWords) {
   return {
     words,
     /** The word for a stable name, such as that of a state; the name itself when there is none. */
-    label: (kind: "state" | "role" | "tracker" | "group", name: string) =>
+    label: (kind: "state" | "tracker" | "group", name: string) =>
       (words as Readonly<Record<string, string>>)[`${kind}:${name}`] ?? name,
     bytes,
     rate: (bytesPerSecond: number) => `${bytes(bytesPerSecond)}/s`,
     seconds: (ms: number) => `${(ms < 10 * second ? decimals : whole).format(ms / second)}\u00a0s`,
     bitrate: (bitsPerSecond: number) => `${decimals.format(bitsPerSecond / 1e6)}\u00a0Mbit/s`,
     /** Rounded, but 0 % and 100 % only when that is exact. */
-    percent: (ratio: number) => percents.format(ratio % 1 ? Math.min(0.99, Math.max(0.01, ratio)) : ratio),
+    percent: (ratio: number) => {
+      if (ratio > 0 && ratio < 0.01) return `<\u00a0${percents.format(0.01)}`;
+      return ratio > 0.99 && ratio < 1 ? `>\u00a0${percents.format(0.99)}` : percents.format(ratio);
+    },
     count: whole.format,
     time: times.format,
     /** The first six peers of a visit have different colours, which later ones share. */

@@ -1,5 +1,6 @@
 import type { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
+import { rankCauses } from "../protocol/advice/rank.ts";
 import { type Listen, type PanelContext, type Snapshot, shortPeer } from "./context.ts";
 import { html, section } from "./frame.ts";
 import { showFigures } from "./table.ts";
@@ -8,26 +9,29 @@ import { fill } from "./words.ts";
 /** More notices would push everything else out of sight. All problems are counted. */
 const MAX_NOTICES = 10;
 
-/** The state of tab and tracker, what was uploaded and wasted, and the problems that the site's owner can solve. */
+/** The signaling connection, what was uploaded, and the problems that the site's owner can solve. */
 export function healthPart({ words, label, bytes, count }: PanelContext) {
   const list = html("dl");
   // The only part that screen readers announce.
   const notices = html("ul", { "aria-live": "polite" });
   const seen = new Set<string>();
+  const element = section(words.health, html("span"), list, notices);
   return {
-    element: section(words.health, html("span"), list, notices),
-    update({ state, role, stats }: Snapshot) {
+    element,
+    update({ state, stats, found }: Snapshot) {
+      const isOff = state === "origin-only" || state === "destroyed";
       showFigures(list, [
-        [words.state, 1, () => label("state", state), `lamp ${state}`],
-        [words.tab, 1, () => label("role", role ?? "")],
-        [words.tracker, 1, () => label("tracker", stats.tracker), `lamp ${stats.tracker}`],
+        [words.state, isOff ? 1 : 0, () => label("state", state), `lamp ${state}`],
+        [words.tracker, isOff ? 0 : 1, () => label("tracker", stats.tracker), `lamp ${stats.tracker}`],
         ["NAT", stats.nat && 1, () => stats.nat ?? ""],
         [words.uploaded, stats.uploadedBytes, bytes],
-        [words.wasted, stats.wastedBytes, bytes],
-        [words.prefetched, stats.prefetchedBytes ?? 0, bytes],
-        [words.unused, stats.prefetchUnusedBytes ?? 0, bytes],
+        [words.prefetched, stats.prefetchedBytes, bytes],
         [words.problems, seen.size, count],
       ]);
+      // The top of the panel has it.
+      const [first] = rankCauses({ found });
+      for (const notice of notices.children)
+        notice.toggleAttribute("hidden", Boolean(first && notice.textContent?.includes(first.why)));
     },
     addProblem({ code, message }: RivuletError) {
       if (seen.has(message)) return;
@@ -49,7 +53,11 @@ export function eventLog({ words, label, bytes, count, time }: PanelContext) {
   const lines: string[] = [];
   const button = html("button", {}, words.copy);
 
+  const element = section(words.events, button, list);
+  element.hidden = true;
+
   const add = (kind: string, text: string) => {
+    element.hidden = false;
     const now = new Date();
     lines.push(`${now.toISOString()} ${text}`);
     list.prepend(html("li", { class: kind }, html("time", {}, time(now)), ` ${text}`));
@@ -87,7 +95,7 @@ export function eventLog({ words, label, bytes, count, time }: PanelContext) {
     }
   };
   return {
-    element: section(words.events, button, list),
+    element,
     follow(on: Listen): void {
       for (const name of LOGGED)
         on(name, (event: { peer?: string; reason?: string; state?: string }) => {

@@ -135,13 +135,13 @@ p + .bar { height: 10px; margin: 4px 0 10px; }
 i { forced-color-adjust: none; }
 dt i, th > i, .lamp::before, li::before { content: ""; display: inline-block; width: 8px; height: 8px; margin-right: 6px; border-radius: 2px; background: var(--store); }
 .lamp::before, li::before { border-radius: 9px; }
-.running::before, .up::before, .peer-connected::before { background: var(--peer-0); }
-.starting::before, .connecting::before, .origin-only::before { background: var(--origin); }
+.up::before, .peer-connected::before { background: var(--peer-0); }
+.connecting::before, .origin-only::before { background: var(--origin); }
 .down::before, .peer-banned::before, .problem::before { background: var(--bad); }
 .pieces::before { background: var(--line); }
 dl { display: grid; grid-template-columns: repeat(3, 1fr); gap: 8px 12px; }
 ul li { margin-top: 8px; padding: 6px 9px 6px 23px; border-radius: 7px; background: var(--notice); }
-.why { padding: 7px 10px; border-left: 3px solid var(--store); border-radius: 4px; background: var(--calm); }
+.why { padding: 7px 10px; border-left: 3px solid var(--store); border-radius: 4px; background: var(--calm); overflow-wrap: anywhere; }
 .why.low { border-color: var(--origin); background: var(--low); }
 .why + table { margin-top: 8px; }
 b { font-weight: 600; }

@@ -1,4 +1,6 @@
 import { second } from "../base/time.ts";
+import { SYMPTOMS, type Symptoms } from "../page/advice/symptoms.ts";
+import type { Advice } from "../protocol/advice/causes.ts";
 import { createContext, type Listen, type PanelSource, shortPeer } from "./context.ts";
 import { eventLog, healthPart } from "./events.ts";
 import { createHost, html, putOnPage, setText } from "./frame.ts";
@@ -22,7 +24,7 @@ export interface PanelOptions {
 
 /** The panel is updated at most this often. */
 const MIN_UPDATE_MS = second / 2;
-/** Some changes come without an event, for example when this tab starts to lead. */
+/** Some changes come without an event, such as the time played. */
 const POLL_EVERY_MS = 2 * second;
 
 /** Opens the debug panel over the page. A page has one panel: another one is closed. */
@@ -51,10 +53,23 @@ export function openPanel(
     ...parts.map(({ element }) => element),
     log.element,
   );
-  const update = () => {
-    const { state, role, stats, sharing } = source;
+  const symptoms = (source as { readonly [SYMPTOMS]?: Symptoms })[SYMPTOMS];
+  let mistakes: readonly Advice[] = [];
+  const draw = () => {
+    const { state, stats, sharing, error } = source;
+    const found: readonly Advice[] = error
+      ? [{ cause: "not-running", why: error.message, fix: "" }]
+      : mistakes;
     setText(ownPeer, shortPeer(stats.peer));
-    for (const part of parts) part.update({ state, role, stats, sharing });
+    for (const part of parts) part.update({ state, stats, sharing, found });
+  };
+  const update = () => {
+    void symptoms?.look().then((found) => {
+      const isChanged = found.length + mistakes.length > 0;
+      mistakes = found;
+      if (isChanged) draw();
+    });
+    draw();
   };
 
   const host = createHost(panel, () => {
@@ -81,6 +96,7 @@ export function openPanel(
     on("stats", requestUpdate);
     on("problem", health.addProblem);
     log.follow(on);
+    symptoms?.problems.forEach(health.addProblem);
     if (source.error) health.addProblem(source.error);
     requestUpdate();
     const polling = setInterval(requestUpdate, POLL_EVERY_MS);

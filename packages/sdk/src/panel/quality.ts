@@ -17,10 +17,10 @@ export function qualityPart({ words, label, count, seconds, bitrate }: PanelCont
       setText(group, stats.group && stats.group !== "peers" ? label("group", stats.group) : "");
       showFigures(list, [
         [words.start, quality.startMs, seconds],
-        [words.played, hasVideo ? quality.playedMs : undefined, seconds],
+        [words.played, quality.playedMs, seconds],
         [words.bitrate, quality.bitrate, bitrate],
-        [words.stalls, hasVideo ? quality.stalls : undefined, count],
-        [words.stalled, hasVideo ? quality.stalledMs : undefined, seconds],
+        [words.stalls, quality.stalls, count],
+        [words.stalled, quality.stalledMs, seconds],
         [words.lcp, quality.lcpMs, seconds],
       ]);
     },

@@ -1,4 +1,4 @@
-import { REASON_TEXTS, type ReasonText } from "../protocol/signaling/reason-texts.ts";
+import { byContent, REASON_TEXTS, type ReasonText } from "../protocol/signaling/reason-texts.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 
 const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
@@ -10,29 +10,34 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
   "no-signaling": {
     label: "Kein Signaling-Server",
     why: "Der Signaling-Server war nicht erreichbar oder hat die Seite abgewiesen.",
-    advice: "Die signal-URL, --allow-origin des Servers und connect-src der CSP prüfen.",
+    advice: "`rivulet check` findet die Ursache.",
   },
   "no-route": {
     label: "Keine Route zu Peers",
     why: "Andere Besucher waren da, aber es kam keine Verbindung zustande.",
-    advice: "STUN anbieten, und TURN für restriktive Netze.",
+    advice: "`rivulet check` testet STUN. Restriktive Netze brauchen auch TURN.",
   },
   "not-on-peers": {
     label: "Bei keinem Peer",
     why: "Kein verbundener Peer hatte diese Bytes.",
-    advice: "Ein Besucher muss jedes Piece zuerst laden; der Anteil sinkt, wenn das Publikum wächst.",
+    advice:
+      "Ein Besucher muss jedes Piece zuerst laden. Bleibt der Anteil hoch, laden zu wenige gleichzeitig dieselben URLs.",
   },
   "too-early": {
     label: "Zu früh gebraucht",
     why: "Die Bytes wurden angefordert, bevor Peers gefragt werden konnten.",
-    advice:
-      "Für Video ist das beim Start und Spulen normal. Für Dateien den Service Worker nutzen, oder patienceMs, wenn sie warten können.",
+    ...byContent(
+      "Beim Start und Spulen kann ein Player nicht warten. Bleibt der Anteil hoch, mehr puffern.",
+      "Dateien mit patienceMs länger auf Peers warten lassen, oder später anfordern.",
+    ),
   },
   "too-slow": {
     label: "Peers zu langsam",
     why: "Peers hätten zu spät geliefert.",
-    advice:
-      "Für Dateien maxSlowdown erhöhen; für Video mehr puffern oder weiter hinter der Live-Kante spielen.",
+    ...byContent(
+      "Mehr puffern, oder weiter hinter einer Live-Kante spielen.",
+      "Für Dateien maxSlowdown erhöhen.",
+    ),
   },
   "too-small": {
     label: "Zu klein",
@@ -41,9 +46,11 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
   },
   "not-listed": {
     label: "Nicht gelistet",
-    why: "Kein Manifest hatte gültige Hashes für diese Bytes.",
-    advice:
-      "Das Manifest neu erzeugen, oder für Video den Signaling-Server mit --origin-map oder --origins starten.",
+    why: "Es gab keine gültigen Hashes für diese Bytes.",
+    ...byContent(
+      "Ist das Video nicht ausgeschlossen, findet `rivulet check --playlist` die Ursache.",
+      "Das Manifest der Dateien neu erzeugen.",
+    ),
   },
   "visitor-policy": {
     label: "Vorgabe des Besuchers",
@@ -76,7 +83,7 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
 /** The panel's words for each reason, such as `why:alone`, in English and German. */
 export const REASON_WORDS = Object.fromEntries(
   (Object.keys(GERMAN) as FallbackReason[]).flatMap((reason) =>
-    (["label", "why", "advice"] as const).map((text) => [
+    (["label", "why", "advice", "video", "files"] as const).map((text) => [
       `${text}:${reason}`,
       [REASON_TEXTS[reason][text], GERMAN[reason][text]],
     ]),

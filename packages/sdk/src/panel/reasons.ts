@@ -1,3 +1,5 @@
+import { pageNotes } from "../client/page-notes.ts";
+import { rankCauses } from "../protocol/advice/rank.ts";
 import { rankReasons } from "../protocol/signaling/reason-texts.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 import type { PanelContext, Part, Snapshot } from "./context.ts";
@@ -7,9 +9,9 @@ import { statsTable } from "./table.ts";
 /** Below this offload ratio the explanation is shown as a warning. */
 const LOW_OFFLOAD = 0.5;
 
-type Explanation = FallbackReason | "origin-only" | "cached" | "nothing";
+type Explanation = { readonly cause: string; readonly why?: string; readonly fix?: string };
 
-/** Why bytes came from the origin: the largest reason with what to do, and the bytes of each. */
+/** Why bytes came from the origin: the first cause with its fix, and the bytes of each reason. */
 export function reasonsPart({ words, bytes, percent }: PanelContext): Part {
   const why = html("b");
   const advice = html("span");
@@ -27,7 +29,7 @@ export function reasonsPart({ words, bytes, percent }: PanelContext): Part {
           filled.style.width = `${share * 100}%`;
           return [
             [count, bytes(count)],
-            [0, percent(share)],
+            [null, percent(share)],
           ];
         },
       };
@@ -41,8 +43,12 @@ export function reasonsPart({ words, bytes, percent }: PanelContext): Part {
       const explanation = explain(now);
       element.hidden = !explanation;
       if (!explanation) return;
-      setText(why, words[`why:${explanation}`]);
-      setText(advice, words[`advice:${explanation}`]);
+      // Only the reasons have translations.
+      const word = (kind: string) =>
+        (words as Partial<Record<string, string>>)[`${kind}:${explanation.cause}`];
+      const content = pageNotes().segment ? "video" : "files";
+      setText(why, word("why") ?? explanation.why ?? "");
+      setText(advice, word(content) ?? word("advice") ?? explanation.fix ?? "");
       note.classList.toggle("low", offloadRatio < LOW_OFFLOAD);
       table.update(
         rankReasons(originReasons).map(([reason, count]) => ({ reason, count, share: count / originBytes })),
@@ -52,13 +58,14 @@ export function reasonsPart({ words, bytes, percent }: PanelContext): Part {
 }
 
 /** Undefined where there is nothing to explain, or an engine of an earlier release gives no reasons. */
-function explain({ state, stats, sharing }: Snapshot): Explanation | undefined {
-  if (state === "origin-only") return state;
+function explain({ state, stats, sharing, found }: Snapshot): Explanation | undefined {
+  const [first] = rankCauses({ found, originBytes: stats.originReasons });
+  if (found.length > 0) return first;
+  if (state === "origin-only") return { cause: state };
   // Under a policy that came later, the advice for the earlier bytes would not help.
-  if (stats.group === "off") return sharing?.because.includes("site-group") ? "site-group" : "site-policy";
-  if (stats.group === "control") return "control-group";
-  const [largest] = rankReasons(stats.originReasons);
-  if (largest) return largest[0];
-  if (state !== "running" || stats.originBytes + stats.peerBytes > 0) return undefined;
-  return stats.storeBytes > 0 ? "cached" : "nothing";
+  if (stats.group === "off")
+    return { cause: sharing?.because.includes("site-group") ? "site-group" : "site-policy" };
+  if (stats.group === "control") return { cause: "control-group" };
+  if (first || state !== "running" || stats.originBytes + stats.peerBytes > 0) return first;
+  return { cause: stats.storeBytes > 0 ? "cached" : "nothing" };
 }

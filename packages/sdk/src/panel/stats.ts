@@ -12,8 +12,8 @@ export function deliveredPart(context: PanelContext): Part {
     const bytes = html("dd");
     const share = html("dd", { class: "zero" });
     const name = context.words[from === "peer" ? "peers" : from];
-    legend.append(html("div", {}, html("dt", {}, swatch(from), name), bytes, " ", share));
-    return { field: `${from}Bytes` as const, bytes, share };
+    const row = legend.appendChild(html("div", {}, html("dt", {}, swatch(from), name), bytes, " ", share));
+    return { field: `${from}Bytes` as const, row, bytes, share };
   });
   return {
     element: html("section", {}, html("p", {}, ratio, context.words.offload), bar.element, legend),
@@ -22,8 +22,9 @@ export function deliveredPart(context: PanelContext): Part {
       const decoded = { ...stats, originBytes: stats.originDecodedBytes ?? stats.originBytes };
       const total = deliveredBytes(decoded);
       setText(ratio, context.percent(stats.offloadRatio));
-      for (const { field, bytes, share } of sources) {
-        setText(bytes, context.bytes(stats[field]), stats[field]);
+      for (const { field, row, bytes, share } of sources) {
+        row.hidden = !stats[field];
+        setText(bytes, context.bytes(stats[field]));
         setText(share, context.percent(total && decoded[field] / total), 0);
       }
       const peers: Record<string, number> = {};
@@ -52,9 +53,11 @@ export function peersPart({ words, bytes, rate, count, colourOf }: PanelContext)
       ],
     }),
   });
+  const element = section(words.peers, number, table.element);
   return {
-    element: section(words.peers, number, table.element),
+    element,
     update({ stats: { peers } }) {
+      element.hidden = !peers.length;
       setText(number, count(peers.length));
       table.update(peers);
     },
@@ -89,9 +92,11 @@ export function resourcesPart(context: PanelContext): Part {
       };
     },
   });
+  const element = section(words.resources, number, table.element);
   return {
-    element: section(words.resources, number, table.element),
+    element,
     update({ stats: { resources } }) {
+      element.hidden = !resources.length;
       const shown = [...resources]
         .sort((a, b) => deliveredBytes(b) - deliveredBytes(a))
         .slice(0, MAX_RESOURCES);

@@ -5,8 +5,8 @@ interface TableRow<Item> {
   readonly name: readonly (Node | string)[];
   /** The whole name, where `name` shows only a part of it. */
   readonly title: string;
-  /** A number and its text for each further column. */
-  cells(item: Item): readonly (readonly [value: number, text: string])[];
+  /** A number and its text for each further column. That of 0 is left out, and that of null is greyed out. */
+  cells(item: Item): readonly (readonly [value: number | null, text: string])[];
 }
 
 /** A table with a name and several numbers in each row. Hidden while it is empty. */
@@ -31,7 +31,7 @@ export function statsTable<Item>(table: {
       element: row,
       update: (now) =>
         cells(now).forEach(([value, text], i) => {
-          setText(row.cells[i + 1] ?? row.insertCell(), text, value);
+          setText(row.cells[i + 1] ?? row.insertCell(), value === 0 ? "" : text, value);
         }),
     };
   });
@@ -44,7 +44,7 @@ export function statsTable<Item>(table: {
   };
 }
 
-/** Without a value it is left out. */
+/** It is left out if its value is missing or 0. */
 type Figure = [name: string, value: number | undefined, format: (n: number) => string, css?: string];
 
 /** Shows named values in a `dl`. Each call has the same names. */
@@ -52,9 +52,9 @@ export function showFigures(list: HTMLElement, figures: readonly Figure[]): void
   figures.forEach(([name, value, format, className = ""], at) => {
     const row = list.children[at] ?? list.appendChild(html("div", {}, html("dt", {}, name), html("dd")));
     const shown = row.lastElementChild as Element;
-    row.toggleAttribute("hidden", value === undefined);
+    row.toggleAttribute("hidden", !value);
     shown.className = className;
-    setText(shown, format(value ?? 0), value);
+    setText(shown, format(value ?? 0));
   });
 }
 

@@ -24,12 +24,9 @@ const TABLE = {
   lcp: ["LCP"],
   health: ["Health", "Zustand"],
   state: ["State", "Status"],
-  tab: ["Tab"],
   tracker: ["Signaling"],
   uploaded: ["Uploaded", "Hochgeladen"],
-  wasted: ["Discarded", "Verworfen"],
   prefetched: ["Prefetched", "Vorgeladen"],
-  unused: ["Not yet used", "Vorgeladen, ungenutzt"],
   problems: ["Problems", "Probleme"],
   peer: ["Peer"],
   down: ["Down"],
@@ -44,13 +41,8 @@ const TABLE = {
   pressCopy: ["Press Ctrl+C", "Strg+C drücken"],
   /** Bytes, and 1000, 1000², 1000³ and 1000⁴ bytes. */
   units: ["B kB MB GB TB"],
-  "state:starting": ["starting", "startet"],
-  "state:running": ["running", "läuft"],
   "state:origin-only": ["origin only", "nur Origin"],
   "state:destroyed": ["stopped", "beendet"],
-  "role:": ["standalone", "eigenständig"],
-  "role:leader": ["leader", "Leader"],
-  "role:follower": ["follower", "Follower"],
   "tracker:off": ["off", "aus"],
   "tracker:connecting": ["connecting", "verbindet"],
   "tracker:up": ["connected", "verbunden"],
@@ -75,8 +67,8 @@ const TABLE = {
     "Bisher wurde keine gelistete Datei und kein Videosegment geladen.",
   ],
   "advice:nothing": [
-    "Unlisted files and hits of the HTTP cache are not counted; rivulet.lists(url) checks a URL.",
-    "Nicht gelistete Dateien und Treffer im HTTP-Cache zählen nicht; rivulet.lists(url) prüft eine URL.",
+    "Play a video, or load a large file. Hits of the HTTP cache are not counted.",
+    "Ein Video abspielen oder eine große Datei laden. Treffer im HTTP-Cache zählen nicht.",
   ],
   "event:peer-connected": ["{peer} connected", "{peer} verbunden"],
   "event:peer-disconnected": ["{peer} disconnected: {reason}", "{peer} getrennt: {reason}"],
@@ -93,7 +85,14 @@ const LANGUAGES = ["en", "de"];
 /** All words of the panel, in one language. */
 export type AllWords = Readonly<Record<keyof typeof TABLE, string>>;
 /** A translation. Every string is optional, so that it still compiles when the panel gains one. */
-export type Words = Partial<AllWords>;
+export type Words = Partial<AllWords & Record<UnusedWord, string>>;
+/** Translations for earlier releases have these. */
+type UnusedWord =
+  | "tab"
+  | "wasted"
+  | "unused"
+  | `role:${"" | "leader" | "follower"}`
+  | `state:${"starting" | "running"}`;
 
 /**
  * The language of the options; otherwise the first of `preferred` that is built in; otherwise English. In a language that is
@@ -106,7 +105,9 @@ export function chooseWords(
   const language =
     options.language ?? preferred.map(primaryTag).find((tag) => LANGUAGES.includes(tag)) ?? "en";
   const column = Math.max(0, LANGUAGES.indexOf(primaryTag(language)));
-  const words = Object.entries(TABLE).map(([key, texts]) => [key, texts[column] ?? texts[0]]);
+  // A site's own advice for a reason holds for every kind of content.
+  const own = (key: string) => options.words?.[key.replace(/^(video|files):/, "advice:") as keyof Words];
+  const words = Object.entries(TABLE).map(([key, texts]) => [key, own(key) ?? texts[column] ?? texts[0]]);
   return { language, words: { ...Object.fromEntries(words), ...options.words } };
 }
 

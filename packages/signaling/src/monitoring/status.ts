@@ -1,4 +1,4 @@
-import type { OriginBytesByReason, SitePolicy, VisitGroup } from "@rivulet/sdk/protocol";
+import type { CauseName, OriginBytesByReason, SitePolicy, VisitGroup } from "@rivulet/sdk/protocol";
 
 /** What the status page shows: the reports of all processes, for one selection. Its format is public. */
 export interface AudienceStatus {
@@ -14,6 +14,8 @@ export interface AudienceStatus {
   readonly sites: readonly (Row & { readonly policy: SitePolicy })[];
   /** The titles of the selected site, or of all sites; most bytes first. */
   readonly titles: readonly (Row & { readonly site: string })[];
+  /** How many of the pages that are open now save nothing, by the cause that they report. */
+  readonly causes?: Readonly<Partial<Record<CauseName, number>>>;
   /** Of the selected site, or of all sites, whatever the period and title. */
   readonly verdict: Verdict;
   /** Bytes of segments that the manifest service downloaded in the period, for all sites. They reduce the saving. */

@@ -4,7 +4,7 @@ import { setMaxListeners } from "node:events";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
-import type { Rivulet } from "#sdk/client/rivulet.ts";
+import type { Rivulet } from "#sdk/entries/index.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { openNodePlatform } from "#sdk/platform/node/peer-platform.ts";
 import { openLiveSeedStage } from "../../../support/cli/live-seed-stage.ts";

@@ -3,10 +3,12 @@ import { someOf } from "../../base/names.ts";
 import { checkOptions } from "../../client/option-checks.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { readSiteTag } from "../../page/script-attributes.ts";
-import type { Element } from "../prepare/html-page.ts";
+import { scriptMissing } from "../../protocol/advice/player-advice.ts";
+import { attributeOf, type Element } from "../prepare/html-page.ts";
 import { type App, type Candidate, readApp } from "./app-scripts.ts";
-import { type Found, fail, ok, skipped } from "./checklist.ts";
+import { advised, type Found, fail, ok, skipped, stop } from "./checklist.ts";
 import type { Page } from "./page.ts";
+import { ADAPTER_SCRIPT } from "./player.ts";
 import { givenIn, type Overrides, type Setup } from "./setup.ts";
 
 const PASS_SIGNAL = "Pass --signal URL, with the URL that your code gives to new Rivulet().";
@@ -21,6 +23,11 @@ export async function checkApp(
   overrides: Overrides,
 ): Promise<Found<Setup>> {
   const app = await readApp(page);
+  const hasAdapter = page.html
+    .all("script")
+    .some((one) => ADAPTER_SCRIPT.test(attributeOf(one, "src") ?? ""));
+  const hasRivulet = tag || app.bundles.some(({ url }) => !ADAPTER_SCRIPT.test(url.href));
+  if (hasAdapter && !hasRivulet && overrides.signal === undefined) stop(advised(scriptMissing()));
   const found = tag || app.bundles.length > 0 ? choose(app.candidates, overrides.signal) : undefined;
   if (overrides.signal === undefined && !(found && hasServer(found))) failWithoutServer(app, tag, found);
 

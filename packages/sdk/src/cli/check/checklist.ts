@@ -1,4 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
+import type { Advice } from "../../protocol/advice/causes.ts";
 
 /** In the order of the output. Programs rely on these names. */
 export const CHECK_IDS = [
@@ -58,6 +59,11 @@ export const warning = (message: string, fix?: string): Finding => ({ status: "w
 
 export function failed(message: string, fix?: string, cause?: string): Finding {
   return { status: "failed", message, fix, cause };
+}
+
+/** A failure in the words that a page has for it. */
+export function advised({ why, fix }: Advice, cause?: string): Finding {
+  return failed(why, fix, cause);
 }
 
 /** Ends a check with a finding. The checks that need its value are skipped. */

@@ -18,6 +18,10 @@ export type Next =
       readonly segment: Segment;
       /** Low-latency DASH: players load a live segment while it is being written. */
       readonly isChunked?: true;
+      /** The MPD has players stay less than two segments behind the live edge. */
+      readonly hasShortDelay?: true;
+      /** Of a live HLS playlist. */
+      readonly isLive?: true;
     };
 
 /** Players start this many segments before the live edge (RFC 8216, 6.3.3). */
@@ -38,7 +42,12 @@ export function readPlaylist(text: string, url: URL, variables?: Variables): Nex
   const next = uri === undefined ? undefined : parseUrl(uri, url.href);
   if (!next) return undefined;
   return section
-    ? { kind: "segment", format: "HLS", segment: { url: next, range: section.range } }
+    ? {
+        kind: "segment",
+        format: "HLS",
+        segment: { url: next, range: section.range },
+        ...(!playlist.isEnded && { isLive: true }),
+      }
     : { kind: "playlist", url: next, variables: playlist.variables };
 }
 
@@ -87,11 +96,17 @@ function readMpd(text: string, url: URL): Next | undefined {
   if (!segment || segment.href === url.href) return undefined;
   const isLive = attributeOf(levels.at(-1) as Element, "type") === "dynamic";
   const isChunked = isLive && template("availabilitytimecomplete") === "false";
+  const delay = /^PT([\d.]+)S$/.exec(
+    attributeOf(levels.at(-1) as Element, "suggestedpresentationdelay") ?? "",
+  )?.[1];
+  const hasShortDelay =
+    isLive && Number(delay) < (2 * Number(template("duration"))) / Number(template("timescale") ?? 1);
   return {
     kind: "segment",
     format: "DASH",
     segment: { url: segment, range },
     ...(isChunked && { isChunked }),
+    ...(hasShortDelay && { hasShortDelay }),
   };
 }
 

@@ -1,7 +1,7 @@
 import { lookup } from "node:dns";
 import { once } from "node:events";
-import { type ClientRequestArgs, get, type IncomingMessage } from "node:http";
-import { get as getSecurely } from "node:https";
+import { type ClientRequestArgs, type IncomingMessage, request as send } from "node:http";
+import { request as sendSecurely } from "node:https";
 import type { LookupFunction } from "node:net";
 import { pipeline, type Readable } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
@@ -18,6 +18,8 @@ export interface HttpRequest {
   /** Of the decoded body. The rest is not downloaded. */
   readonly maxBytes: number;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Makes it a POST request. */
+  readonly body?: string | undefined;
   /** Called before the request and before each redirect. It returns further headers for that URL, or throws. */
   readonly before?: (url: URL) => Readonly<Record<string, string>>;
   /** Called with each response, redirects included. */
@@ -49,7 +51,7 @@ const TIMEOUTS_IN_ALL = 6;
 const lookupAsBrowser: LookupFunction = (host, options, done) =>
   lookup(host.endsWith(".localhost") ? "localhost" : host, options, done);
 
-/** GET requests that are bounded in time and bytes. Unlike `fetch`, they use the proxies of the environment. */
+/** Requests that are bounded in time and bytes. Unlike `fetch`, they use the proxies of the environment. */
 export class HttpClient {
   readonly timeoutMs: number;
   readonly #connect: Connect;
@@ -101,8 +103,8 @@ export class HttpClient {
       ...request.before?.(url),
     };
     try {
-      const options = { ...this.optionsFor(url), headers, signal };
-      const sent = (url.protocol === "https:" ? getSecurely : get)(url, options);
+      const options = { ...this.optionsFor(url), method: request.body ? "POST" : "GET", headers, signal };
+      const sent = (url.protocol === "https:" ? sendSecurely : send)(url, options).end(request.body);
       // Errors after the response has begun reach its body too.
       sent.on("error", () => {});
       return (await once(sent, "response", { signal }))[0] as IncomingMessage;

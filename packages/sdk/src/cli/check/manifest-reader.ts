@@ -11,10 +11,11 @@ import { routeFinder } from "../../content/routes.ts";
 import { choosePaths, DESKTOP } from "../../content/srcset.ts";
 import { sha256 } from "../../platform/node/peer-platform.ts";
 import { bounded } from "./bounded.ts";
-import { fail, optional, Stop, stop, warning } from "./checklist.ts";
+import { fail, optional, Stop, skipped, stop, warning } from "./checklist.ts";
 import { type HttpResponse, missingAs, serverError } from "./http-client.ts";
 import { originRefused } from "./refusals.ts";
 import type { Setup } from "./setup.ts";
+import type { VisitorRequest } from "./visitor.ts";
 
 export interface ListedFile extends FileHashes {
   readonly url: URL;
@@ -40,14 +41,18 @@ const MAX_PARTS = 4;
 const ATTEMPTS = 4;
 
 /** Loads a manifest or a segment list, and waits a little for a manifest service that is still hashing. */
-export async function fetchHashes({ visitor, options, token, hasTagOptions }: Setup, url: URL, what: string) {
+export async function fetchHashes(
+  { visitor, options, token, hasTagOptions }: Setup,
+  url: URL,
+  request: Pick<VisitorRequest, "what" | "body">,
+) {
   // A tag sends its token to the manifest service only with `authHeaders`.
   const hasLogin = options.signal && token && (options.authHeaders || !hasTagOptions);
   const origin = hasLogin && new URL(options.signal.replace(/^ws/, "http")).origin;
   const login = origin ? { origin, authorization: `Bearer ${token}` } : undefined;
   const reads = options.manifestKey && SIGNATURE_HEADER;
   for (let attempt = 1; ; attempt++) {
-    const response = await visitor.fetch(url, { what, login, maxBytes: MAX_MANIFEST_BYTES + 1, reads });
+    const response = await visitor.fetch(url, { ...request, login, maxBytes: MAX_MANIFEST_BYTES + 1, reads });
     const { code, message = "" } = response.status === 200 ? {} : serverError(response.body);
     if (options.manifestKey && response.isWhole && !missingAs(response))
       await verifySignature(response, options.manifestKey);
@@ -56,6 +61,7 @@ export async function fetchHashes({ visitor, options, token, hasTagOptions }: Se
     const refused = `The manifest service refused (${code}). ${message}`.trim();
     if (code.startsWith("token-"))
       fail(refused, "Pass a valid --token. Pages send theirs only with authHeaders.", `token ${url.host}`);
+    if (code === "resource-excluded") stop(skipped(message));
     if (code !== "manifest-preparing") fail(refused, "See that code in docs/reference/errors.md.");
     if (attempt === ATTEMPTS)
       stop(warning("The manifest service is still hashing.", "Check again in a minute."));

@@ -37,7 +37,7 @@ export async function checkManifest(setup: Setup): Promise<Found<SiteManifest>> 
   if (!options.manifest) stop(skipped("The page names no manifest. Pass --manifest if it uses one."));
   if (isIpfs(options.manifest)) stop(skipped("IPFS content is not checked."));
   const url = new URL(options.manifest);
-  const response = await fetchHashes(setup, url, "the manifest");
+  const response = await fetchHashes(setup, url, { what: "the manifest" });
   if (options.authHeaders && [401, 403].includes(response.status))
     stop(skipped("Access to the manifest was denied, and the page has authHeaders."));
   if (missingAs(response))

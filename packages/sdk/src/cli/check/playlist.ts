@@ -1,20 +1,11 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { MIB } from "../../base/bytes.ts";
-import { second } from "../../base/time.ts";
-import { serviceUrl } from "../../client/segments/service-offer.ts";
 import type { Variables } from "../../content/hls-playlist.ts";
-import { findOrigin } from "../../content/origin-patterns.ts";
-import { parseSegmentList } from "../../content/segment-list.ts";
-import { canonicalUrl } from "../../content/stream-urls.ts";
 import { parseUrl } from "../../platform/urls.ts";
-import type { ManifestServiceInfo, WelcomeMessage } from "../../protocol/signaling/index.ts";
+import { plainVideo, shortBuffer } from "../../protocol/advice/player-advice.ts";
 import { bounded } from "./bounded.ts";
-import { type Finding, type Found, fail, failed, ok, skipped, stop, warning } from "./checklist.ts";
-import { hasPieces, sampleFile } from "./file-sample.ts";
-import { regenerate } from "./files.ts";
+import { advised, type Found, fail, failed, ok, skipped, stop, warning } from "./checklist.ts";
 import { readPlaylist, type Segment } from "./first-segment.ts";
-import { type HttpResponse, isHtml, missingAs } from "./http-client.ts";
-import { fetchHashes, readManifest, type SiteManifest } from "./manifest-reader.ts";
+import { type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
 import type { Setup } from "./setup.ts";
 import type { VisitorRequest } from "./visitor.ts";
 
@@ -22,13 +13,14 @@ export interface Stream {
   /** As the player gets it. */
   readonly playlist: URL;
   readonly segment: Segment;
+  readonly isLive: boolean;
   /** The start of the segment. */
   readonly response: HttpResponse;
 }
 
 const MAX_PLAYLIST_BYTES = 8 * MIB;
+const MIN_RANGE_BYTES = 1024;
 const MAX_SEGMENT_BYTES = MIB / 4;
-const ATTEMPTS = 3;
 
 /** Follows a playlist to one segment, as a player does. */
 export async function checkPlaylist(setup: Setup, given: string): Promise<Found<Stream>> {
@@ -44,6 +36,15 @@ export async function checkPlaylist(setup: Setup, given: string): Promise<Found<
   };
   const read = async (url: URL, variables?: Variables) => {
     const response = await load(url, { what: "the playlist", maxBytes: MAX_PLAYLIST_BYTES });
+    if (isMediaFile(response))
+      stop(
+        setup.options.manifest
+          ? failed(
+              `${url} is a video file, not a playlist.`,
+              "Leave --playlist out: such a file is shared if the page's manifest lists it.",
+            )
+          : advised(plainVideo(url.href)),
+      );
     const parse = () => readPlaylist(response.body.toString(), response.url, variables);
     return bounded(parse, setup.visitor.http.timeoutMs, "Parsing the playlist");
   };
@@ -56,7 +57,8 @@ export async function checkPlaylist(setup: Setup, given: string): Promise<Found<
       "Pass the URL that your player loads.",
     );
 
-  const { segment, format } = next;
+  const { format } = next;
+  const segment = withHashableRange(next.segment);
   const { url, range } = segment;
   const headers = range ? { range: `bytes=${rangeText(range)}` } : {};
   const response = await load(url, { what: "the segments", maxBytes: MAX_SEGMENT_BYTES, headers });
@@ -68,90 +70,24 @@ export async function checkPlaylist(setup: Setup, given: string): Promise<Found<
         "This is low-latency DASH. Players load its segments while they are written, so those come from the origin.",
         "To share them, package it without availabilityTimeOffset, or use LL-HLS.",
       )
-    : ok(`${format}; loaded the segment ${url}`);
-  return { ...finding, value: { playlist, segment, response } };
+    : next.hasShortDelay
+      ? warning(shortBuffer().why, shortBuffer().fix)
+      : ok(`${format}; loaded the segment ${url}`);
+  return { ...finding, value: { playlist, segment, isLive: next.isLive === true, response } };
 }
 
-function rangeText({ offset, sizeBytes }: NonNullable<Segment["range"]>): string {
+/** The manifest service withholds the hashes of a range as short as an initialization section, whose bytes could be guessed. */
+function withHashableRange({ url, range }: Segment): Segment {
+  return { url, range: range && { ...range, sizeBytes: Math.max(range.sizeBytes, MIN_RANGE_BYTES) } };
+}
+
+export function rangeText({ offset, sizeBytes }: NonNullable<Segment["range"]>): string {
   return `${offset}-${offset + sizeBytes - 1}`;
 }
 
-/** Looks for the hashes where a page does, in its order. */
-export async function checkSegmentHashes(
-  setup: Setup,
-  stream: Stream,
-  sources: { readonly manifest: Promise<SiteManifest>; readonly welcome: Promise<WelcomeMessage> },
-): Promise<Finding> {
-  const { playlist, segment } = stream;
-  const urls = [segment.url.href];
-  // The segment may be in another part than those that were loaded.
-  const own = setup.options.manifest ? await sources.manifest : undefined;
-  if (own && (await readManifest(setup, own.response, urls)).find(urls)[0])
-    return ok("The page's manifest lists the segment.");
-  const service = setup.options.signal ? (await sources.welcome).manifests : undefined;
-  if (service && findOrigin(service.origins, playlist.origin)) return fromService(setup, stream, service);
-
-  const beside = new URL(`rivulet.json${playlist.search}`, playlist);
-  const response = await fetchHashes(setup, beside, "the manifest");
-  if (missingAs(response) && setup.computed.includes("manifest"))
-    return skipped(
-      "The page computes the URL of its manifest, which may list the segments. Pass --manifest.",
-    );
-  if (missingAs(response))
-    return failed(
-      `Nothing lists the segments: the manifest service ${service ? `does not cover ${playlist.origin}` : "is off"}, and there is no ${beside}`,
-      `Start the signaling server with --origin-map ${new URL(".", playlist)}=FOLDER or --origins ${playlist.origin}, or run \`rivulet manifest\` in the playlist's folder.`,
-    );
-  const manifest = await readManifest(setup, response, urls);
-  const [found] = manifest.find(urls);
-  const fix = regenerate(manifest);
-  if (!found)
-    return failed(
-      `${beside} does not list ${segment.url}`,
-      `${fix} For a token in the URL, set ignoreQuery.`,
-    );
-  const { verdict } = await sampleFile(setup.visitor, { ...found, url: segment.url });
-  return verdict === "same"
-    ? ok(`${beside} lists the segment, and the sampled pieces match.`)
-    : failed(`${segment.url} differs from ${beside}`, fix);
-}
-
-async function fromService(
-  setup: Setup,
-  { playlist, segment, response: loaded }: Stream,
-  service: ManifestServiceInfo,
-): Promise<Finding> {
-  const { options, visitor } = setup;
-  const query = {
-    playlist: playlist.href,
-    segment: segment.url.href,
-    ...(segment.range && { range: rangeText(segment.range) }),
-    viewer: "rivulet-check",
-  };
-  const url = new URL(serviceUrl(options.signal, "/segments", query));
-  const canonical = () => canonicalUrl(service)(segment.url.href);
-  const names = [
-    segment.url.href,
-    bounded(canonical, visitor.http.timeoutMs, "Matching --manifest-ignore-path"),
-  ];
-  for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-    if (attempt > 1) await sleep(second);
-    const response = await fetchHashes(setup, url, "the manifest service");
-    if (missingAs(response))
-      return failed(`${url} returned ${missingAs(response)}.`, "Let your proxy forward /segments.");
-    const { isLive, segments } = parseSegmentList(response.body.toString());
-    const listed = segments.find((one) => names.includes(one.url) && one.offset === segment.range?.offset);
-    if (!listed && isLive) return ok("The manifest service lists a live stream; no hash was compared.");
-    if (!listed) continue;
-    return hasPieces(listed, loaded.body) && (!loaded.isWhole || loaded.body.length === listed.sizeBytes)
-      ? ok("The manifest service lists the segment, and the sampled pieces match.")
-      : failed(
-          `The manifest service has other bytes for ${segment.url} than this visitor.`,
-          "Serve the same segments to everyone, and purge replaced ones from your CDN.",
-        );
-  }
-  return warning(
-    "The manifest service has not hashed the segment yet.",
-    "Check again, and see the server's log.",
-  );
+/** By its first bytes, since servers give playlists all kinds of types: MP4, WebM, or any other binary file of a media type. */
+function isMediaFile(response: HttpResponse): boolean {
+  const start = response.body.subarray(0, 256);
+  const isContainer = start.toString("latin1", 4, 8) === "ftyp" || start.toString("hex", 0, 4) === "1a45dfa3";
+  return isContainer || (start.includes(0) && /^(video|audio)\/(?!.*mpegurl)/.test(mediaTypeIn(response)));
 }

@@ -1,4 +1,5 @@
-import { type Finding, failed, Stop } from "./checklist.ts";
+import * as advice from "../../protocol/advice/server-advice.ts";
+import { advised, type Finding, failed, Stop } from "./checklist.ts";
 
 const FORWARD_UPGRADE =
   "Let your proxy or CDN forward WebSockets. In nginx: proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection upgrade;";
@@ -21,11 +22,7 @@ export class Refusal extends Stop {
 }
 
 export function originRefused(server: URL, page: URL): Finding {
-  return failed(
-    `The signaling server refuses pages of ${page.origin}.`,
-    `Start it with --allow-origin ${page.origin}`,
-    `origin ${server.host}`,
-  );
+  return advised(advice.originRefused(page.origin), `origin ${server.host}`);
 }
 
 /** @param code the signaling server's */

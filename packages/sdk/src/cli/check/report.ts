@@ -26,7 +26,7 @@ export function redacted(text: string, secrets: Iterable<string>): string {
       for (const form of [secret, new URLSearchParams({ "": secret }).toString().slice(1)])
         rest = rest.replaceAll(form, "…");
   const cut = rest.length > MAX_TEXT_LENGTH ? `${rest.slice(0, MAX_TEXT_LENGTH).replace(/\S*$/, "")}…` : rest;
-  return cut.replace(/(:\/\/|:)[^\s/"]*@/g, "$1").replace(/\?(?!transport=)[^\s"]*[^\s".,:]/g, "");
+  return cut.replace(/(:\/\/|:)[^\s/"]*@/g, "$1").replace(/\?(?!transport=|=\/\)")[^\s"]*[^\s".,:]/g, "");
 }
 
 /** Prints results for people, or as lines of JSON. */

@@ -7,9 +7,10 @@ import type { HttpClient } from "./http-client.ts";
 import { checkStun, checkTurn } from "./ice.ts";
 import { checkManifest } from "./manifest.ts";
 import { checkHttps, checkPage } from "./page.ts";
-import { checkPlaylist, checkSegmentHashes } from "./playlist.ts";
+import { checkPlaylist } from "./playlist.ts";
 import { checkSavings } from "./savings.ts";
 import { checkScripts } from "./scripts.ts";
+import { checkSegmentHashes } from "./segment-hashes.ts";
 import { checkServiceWorker } from "./service-worker.ts";
 import type { Overrides } from "./setup.ts";
 import { checkOrigin, checkPolicy, checkToken, checkWebSocket } from "./signaling.ts";
@@ -40,7 +41,7 @@ export function runChecks(plan: CheckPlan): AsyncGenerator<Result> {
     const setup = await tag;
     return !setup.tag && setup.bundles.length > 0
       ? checkChunks(setup)
-      : checkScripts(setup, await optional(manifest));
+      : checkScripts(setup, await optional(manifest), playlist !== undefined);
   });
   const worker = checks.add("service-worker", async () => {
     const setup = await tag;

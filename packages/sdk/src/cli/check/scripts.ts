@@ -18,6 +18,7 @@ import {
 import { type HttpResponse, mediaTypeIn, missingAs } from "./http-client.ts";
 import type { SiteManifest } from "./manifest-reader.ts";
 import type { Need } from "./need.ts";
+import { ADAPTER_SCRIPT, checkPlayer } from "./player.ts";
 import type { Setup } from "./setup.ts";
 import type { VisitorRequest } from "./visitor.ts";
 
@@ -36,9 +37,6 @@ const MAX_SCRIPT_BYTES = 16 * MIB;
 const JAVASCRIPT = /^(text|application)\/(x-)?(java|ecma)script$/;
 /** unpkg and jsDelivr serve `rivulet.js` at the package's name. */
 const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
-/** Also a CDN's short URL, such as `/npm/hls.js@1`. */
-const HLS_JS = /(^|\/)hls(\.light)?(\.min)?\.js(@[^/]*)?([?#]|$)/;
-const PLAYER_SCRIPT = /(^|\/)rivulet-(hls|videojs)\.js([?#]|$)/;
 
 /** What pages load in place of `rivulet-engine.js`. */
 const PARTS = ["site", "core", "worker"];
@@ -54,6 +52,7 @@ const COPY_SCRIPTS = "Deploy all rivulet*.js files of one release, and purge the
 export async function checkScripts(
   setup: Setup,
   manifest: SiteManifest | undefined,
+  hasPlaylist: boolean,
 ): Promise<Found<Scripts>> {
   const { tag, options, html } = setup;
   if (!tag || attributeOf(tag, "src") === undefined) stop(skipped("The HTML names no rivulet.js."));
@@ -97,13 +96,13 @@ export async function checkScripts(
     if (!isSame) findings.push(otherRelease(response, version) ?? modified(response.url, hasSri));
     responses.push(response);
   }
-  const players = html.all("script").filter((one) => PLAYER_SCRIPT.test(attributeOf(one, "src") ?? ""));
+  const players = html.all("script").filter((one) => ADAPTER_SCRIPT.test(attributeOf(one, "src") ?? ""));
   for (const player of players.slice(0, 2)) {
     const response = await loadTag(setup, player);
     findings.push(otherRelease(response, version));
     responses.push(response);
   }
-  if (players.length === 0) findings.push(missingAdapter(setup));
+  findings.push(await checkPlayer(setup, hasPlaylist));
   const waiting = new Set(text.match(/(?<=["'`])waiting-\w+/g));
   const hasParts = commonQuery && !hasSri && !named;
   const ofRelease = Object.entries(PARTS_BY_MARKER).flatMap(([marker, names]) =>
@@ -117,21 +116,15 @@ export async function checkScripts(
       COPY_SCRIPTS,
     );
   });
+  if (/["'`]advice["'`]/.test(text) && !(await optional(load("advice"))))
+    findings.push(
+      warning("rivulet-advice.js does not load, so pages cannot say why they save nothing.", COPY_SCRIPTS),
+    );
   const names = responses.map(({ url }) => url.pathname.replace(/.*\//, "")).join(", ");
   const fine = ok(`${names}${version ? ` of release ${version}` : ""}${hasSri ? ", with integrity" : ""}.`);
   const finding = worstOf([...findings, ...(await Promise.all(parts))], fine);
   if (finding.status === "failed") stop(finding);
   return { ...finding, value: { version, engineUrl, responses } };
-}
-
-function missingAdapter({ html, body }: Setup): Finding | undefined {
-  const hasHlsJs = html.all("script").some((one) => HLS_JS.test(attributeOf(one, "src") ?? ""));
-  // An inline module may import the adapter.
-  if (!hasHlsJs || /rivuletHls/i.test(body.toString())) return undefined;
-  return warning(
-    "The page loads hls.js, but not Rivulet's adapter for it.",
-    "Add a script tag for rivulet-hls.js after those of hls.js and rivulet.js.",
-  );
 }
 
 export function urlIn({ base }: Setup, text: string): URL {
@@ -185,7 +178,8 @@ export async function loadScript(
   if (got) {
     const fix = request.tag
       ? "Deploy the scripts there, or correct the tag's URLs: `rivulet prepare --base PATH`."
-      : (request.ifMissing ?? `Deploy ${request.what} there, from node_modules/@rivulet/sdk/dist.`);
+      : (request.ifMissing ??
+        "Copy all rivulet*.js files into that folder, from node_modules/@rivulet/sdk/dist.");
     fail(`${url} returned ${got}.`, fix, request.tag ? missingFolder(url) : undefined);
   }
   const type = mediaTypeIn(response);

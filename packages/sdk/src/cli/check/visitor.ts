@@ -1,4 +1,5 @@
 import { KIB } from "../../base/bytes.ts";
+import { noCors } from "../../protocol/advice/server-advice.ts";
 import { isSecure, type Requester, whyBlocked } from "./addresses.ts";
 import { type Finding, failed, ok, skipped, stop, worstOf } from "./checklist.ts";
 import type { HttpClient, HttpResponse } from "./http-client.ts";
@@ -8,6 +9,8 @@ export interface VisitorRequest {
   readonly what: string;
   readonly maxBytes?: number;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Makes it a POST request. */
+  readonly body?: string | undefined;
   /** `no-cors` for a classic script. */
   readonly mode?: "cors" | "no-cors";
   /** A response header that the page has to read. */
@@ -75,6 +78,7 @@ export class Visitor {
     return this.http.get(this.upgraded(first), {
       maxBytes,
       headers,
+      body: request.body,
       before: (url) => {
         const blocked = whyBlocked(url, this.page);
         if (blocked) stop(blocked);
@@ -112,9 +116,10 @@ function corsProblem(
   { origin, what, reads }: VisitorRequest & { readonly origin: string },
 ): Finding | undefined {
   const allowed = headers.get("access-control-allow-origin");
-  const sent = allowed === null ? "without Access-Control-Allow-Origin" : `for the origin "${allowed}"`;
-  const fix = `Send "Access-Control-Allow-Origin: ${origin === "null" ? "*" : origin}" from that host, once, and purge its cache.`;
-  if (allowed !== "*" && allowed !== origin) return failed(`${url.origin} sends ${what} ${sent}.`, fix);
+  const { why, fix } = noCors(url.origin, origin === "null" ? "*" : origin, what);
+  if (allowed === null) return failed(why, fix);
+  if (allowed !== "*" && allowed !== origin)
+    return failed(`${url.origin} sends ${what} for the origin "${allowed}".`, fix);
   if (status >= 300 || !reads || !headers.has(reads)) return undefined;
   const exposed = (headers.get("access-control-expose-headers") ?? "").toLowerCase().split(/\s*,\s*/);
   if (exposed.includes(reads) || exposed.includes("*")) return undefined;

@@ -1,4 +1,8 @@
 import { RivuletError } from "../../base/errors.ts";
+import type { Advice } from "../../protocol/advice/causes.ts";
+import { asProblem } from "../../protocol/advice/problems.ts";
+import { notMapped, serviceOff, serviceRefused } from "../../protocol/advice/server-advice.ts";
+import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import { serviceMessageOf } from "../manifest/manifest-loader.ts";
 
 /** Fewer may be the first segments, which load before any manifest, or a short advert. */
@@ -56,16 +60,27 @@ export function notListed(url: string, manifests: readonly SearchedManifest[]): 
   );
 }
 
-/** The manifest of a playlist did not load. */
-export function notFound(url: string, error: RivuletError): RivuletError {
-  if (!new URL(url).pathname.endsWith("/rivulet.json")) return refused(error);
+/** The manifest of a playlist did not load. `service`: what the signaling server offers for other hosts. */
+export function notFound(
+  { manifest, segment }: { readonly manifest: string; readonly segment: string },
+  error: RivuletError,
+  service?: ManifestServiceInfo,
+): RivuletError {
+  if (!new URL(manifest).pathname.endsWith("/rivulet.json")) return refused(error);
   const isMissing = error.code === "manifest-unreachable" || error.code === "manifest-malformed";
   if (!isMissing) return unlisted(error.message, error);
-  return unlisted(
-    `No manifest could be read at ${shown(url)}. Start the signaling server with --origin-map or --origins ${new URL(url).origin}, ` +
-      "or generate that file with `rivulet manifest`.",
-    error,
-  );
+  return asProblem("segments-unlisted", notHashed(manifest, segment, service), error);
+}
+
+/** The signaling server does not read from the host of this playlist, nor from that of its segment. */
+export function notHashed(
+  playlist: string,
+  segment: string,
+  service: ManifestServiceInfo | undefined,
+): Advice {
+  const { href } = new URL(".", playlist);
+  const folder = segment.startsWith(href) ? href : new URL(".", segment).href;
+  return service ? notMapped(folder, service) : serviceOff(folder);
 }
 
 /** The origin gives this viewer other bytes than those that are listed. */
@@ -87,10 +102,10 @@ export function mustMatch(): RivuletError {
 export function refused(error: RivuletError): RivuletError {
   const { cause, message } = error;
   if (error.code !== "manifest-unreachable") return unlisted(message, error);
+  if (cause instanceof Response)
+    return asProblem("segments-unlisted", serviceRefused(cause.status, serviceMessageOf(cause)), error);
   return unlisted(
-    cause instanceof Response
-      ? `The manifest service returned HTTP ${cause.status}. ${serviceMessageOf(cause) ?? ""}`.trim()
-      : "The manifest service is unreachable. Allow its https: URL in the CSP's connect-src, and forward /segments and /manifest to it.",
+    "The manifest service is unreachable. Allow its https: URL in the CSP's connect-src, and forward /segments and /manifest to it.",
     error,
   );
 }

@@ -8,6 +8,7 @@ import {
   type ReportMessage,
   type VisitGroup,
 } from "../../protocol/signaling/report.ts";
+import { pageNotes } from "../page-notes.ts";
 import type { Account, Counter } from "./account.ts";
 
 /** A server cannot make pages report more often than this. */
@@ -101,7 +102,8 @@ export class Reporter {
     const reasons = changes(FALLBACK_REASONS).filter(([, bytes]) => bytes > 0);
     const quality = this.#parts.quality.take();
     const values = [...counts, ...reasons, ...Object.entries(quality)];
-    if (!evenIfEmpty && !values.some(([, value]) => value > 0)) return;
+    const { cause } = pageNotes();
+    if (!evenIfEmpty && !cause && !values.some(([, value]) => value > 0)) return;
     const sequence = reported.sequence ?? 0;
     account.reported = { ...totals, sequence: sequence + 1 };
     const title = this.#title?.name();
@@ -110,6 +112,7 @@ export class Reporter {
       group: this.#group,
       sequence,
       ...(title && { title }),
+      ...(cause && { cause }),
       originBytes: Object.fromEntries(reasons),
       ...(Object.fromEntries(counts) as Pick<ReportMessage, (typeof REPORT_COUNTS)[number]>),
       quality,

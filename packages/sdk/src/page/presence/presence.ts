@@ -57,6 +57,8 @@ export class Presence extends Emitter<PresenceEvents> {
   /** Undefined while the server is not connected. */
   declare welcome: WelcomeMessage | undefined;
   state: "connecting" | "up" | "down" | "off" = "connecting";
+  /** Another tab of this browser is in one of its swarms. */
+  declare hasOwnTab: boolean;
   policy = OPEN_POLICY;
   readonly identity = createIdentity(sha256, randomBytes);
   declare readonly cohort: CohortAssignment;
@@ -205,6 +207,7 @@ export class Presence extends Emitter<PresenceEvents> {
     const own = await heldLocks();
     if (!this.swarms.has(content)) return;
     for (const { peer: to } of peers) {
+      this.hasOwnTab ||= own.includes(to);
       if (own.includes(to) || !this.#connects) continue;
       // The other page may be waiting too, and then loads its engine in parallel.
       this.send({ type: "introduce", to, content, ...PROBE });

@@ -41,7 +41,7 @@ export { directRoute, NAT_KINDS, type NatKind, parseNatKind } from "./nat.ts";
 export { ADDRESS_GROUP, type PeerListing, type PeersMessage } from "./peers.ts";
 export { type PingMessage, type PongMessage, UNREACHABLE_CAUSES, type UnreachableCause } from "./ping.ts";
 export { OPEN_POLICY, POLICY_MODES, type PolicyMessage, type SitePolicy } from "./policy.ts";
-export { REASON_TEXTS, type ReasonText, rankReasons } from "./reason-texts.ts";
+export { type ContentKind, REASON_TEXTS, type ReasonText, rankReasons } from "./reason-texts.ts";
 export {
   FALLBACK_REASONS,
   type FallbackReason,

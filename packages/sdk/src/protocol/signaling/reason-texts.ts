@@ -1,5 +1,7 @@
 import type { FallbackReason, OriginBytesByReason } from "./report.ts";
 
+export type ContentKind = "video" | "files";
+
 /** What a site's owner is told about a reason. */
 export interface ReasonText {
   /** A few words, for a table or a legend. */
@@ -8,6 +10,13 @@ export interface ReasonText {
   readonly why: string;
   /** What to do about it. */
   readonly advice: string;
+  /** In place of `advice`, where the content is known to be of this kind. */
+  readonly video?: string;
+  readonly files?: string;
+}
+
+export function byContent(video: string, files: string): Pick<ReasonText, "advice" | ContentKind> {
+  return { advice: `${video} ${files}`, video, files };
 }
 
 export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
@@ -19,28 +28,34 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
   "no-signaling": {
     label: "No signaling server",
     why: "The signaling server was unreachable or refused the page.",
-    advice: "Check the signal URL, the server's --allow-origin, and your CSP's connect-src.",
+    advice: "Run `rivulet check` on the page to find out which.",
   },
   "no-route": {
     label: "No route to peers",
     why: "Other visitors were there, but no connection to them opened.",
-    advice: "Offer STUN, and TURN for strict networks.",
+    advice: "Run `rivulet check` to test STUN. Strict networks also need TURN.",
   },
   "not-on-peers": {
     label: "Nobody had it",
     why: "No connected peer had these bytes.",
-    advice: "One visitor has to fetch each piece first, so this share falls as the audience grows.",
+    advice:
+      "One visitor has to fetch each piece first. If this share stays high, too few load the same URLs at the same time.",
   },
   "too-early": {
     label: "Needed too early",
     why: "The bytes were requested before peers could be asked for them.",
-    advice:
-      "For video this is normal at startup and after a seek. For files, use the Service Worker, or patienceMs if they can wait.",
+    ...byContent(
+      "A player cannot wait at startup and after a seek. If this share stays high, let it buffer more.",
+      "Let files wait longer for peers with patienceMs, or request them later.",
+    ),
   },
   "too-slow": {
     label: "Peers too slow",
     why: "Peers would have delivered too late.",
-    advice: "Raise maxSlowdown for files; for video, buffer more or play further behind the live edge.",
+    ...byContent(
+      "Let the player buffer more, or play further behind a live edge.",
+      "Raise maxSlowdown for files.",
+    ),
   },
   "too-small": {
     label: "Too small",
@@ -49,9 +64,11 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
   },
   "not-listed": {
     label: "Not listed",
-    why: "No manifest had valid hashes for these bytes.",
-    advice:
-      "Generate the manifest again, or for video start the signaling server with --origin-map or --origins.",
+    why: "There were no valid hashes for these bytes.",
+    ...byContent(
+      "Unless the video is excluded, `rivulet check --playlist` says why.",
+      "Generate the files' manifest again.",
+    ),
   },
   "visitor-policy": {
     label: "Visitor's policy",

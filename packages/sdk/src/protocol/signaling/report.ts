@@ -1,3 +1,4 @@
+import { CAUSES, type CauseName } from "../advice/causes.ts";
 import { Fields, isRecord, malformed } from "./fields.ts";
 import { MAX_DURATION_MS } from "./limits.ts";
 
@@ -6,7 +7,7 @@ import { MAX_DURATION_MS } from "./limits.ts";
  *
  *   { "type": "report", "group": "peers", "sequence"?: 3, "title"?: "cdn.example/alps/index.m3u8",
  *     "originBytes": { "alone": 900000 }, "originDecodedBytes": 900000, "peerBytes": 0, "storeBytes": 0,
- *     "uploadedBytes": 0, "wastedBytes": 0, "dials": 2, "dialsOpened": 1,
+ *     "uploadedBytes": 0, "wastedBytes": 0, "dials": 2, "dialsOpened": 1, "cause"?: "adapter-missing",
  *     "quality": { "playedMs": 15000, "stalledMs": 0, "stalls": 0, "bitrate"?: 2500000, "startMs"?: 420, "lcpMs"?: 800 } }
  *
  * Every count is the change since the page's last report.
@@ -18,6 +19,8 @@ export interface ReportMessage extends Record<(typeof REPORT_COUNTS)[number], nu
   readonly sequence?: number;
   /** The video that the page plays: its URL without scheme and query. */
   readonly title?: string;
+  /** Why the page saves nothing, for as long as that holds. One that only a later release knows is left out. */
+  readonly cause?: CauseName;
   /** As on the wire. Reasons without bytes are left out. */
   readonly originBytes: Partial<OriginBytesByReason>;
   readonly quality: QualityChange;
@@ -80,9 +83,11 @@ export function decodeReportMessage(fields: Fields): ReportMessage {
   const group = VISIT_GROUPS.find((known) => known === fields.raw("group"));
   if (!group) throw malformed(`"group" must be one of ${VISIT_GROUPS.join(", ")}.`);
   const counts = REPORT_COUNTS.map((name) => [name, count(fields, name)]);
+  const cause = CAUSES.find((known) => known === fields.raw("cause"));
   return {
     type: "report",
     group,
+    ...(cause && { cause }),
     ...fields.maybe("sequence", () => count(fields, "sequence")),
     ...fields.maybe("title", () => fields.text("title", MAX_TITLE_LENGTH)),
     originBytes: decodeOriginBytes(fields.raw("originBytes")),

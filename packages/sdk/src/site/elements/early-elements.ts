@@ -38,7 +38,9 @@ export function earlyElements(visit?: TagVisit): ElementServer {
     onEvent(event) {
       const target = event.target as HTMLVideoElement;
       if (target.localName === "video") visit?.quality.measure(target);
-      if (isPlaylist(target.currentSrc ?? "")) visit?.playsNatively();
+      if (isPlaylist(target.currentSrc ?? "")) visit?.playsNatively(target);
+      // Also from a shadow root.
+      if (event.type === "playing") visit?.symptoms?.played(target);
       if (target.closest?.("a[data-rivulet]")) visit?.wake();
       visit?.elements?.onEvent(event);
     },

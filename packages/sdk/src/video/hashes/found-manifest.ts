@@ -1,4 +1,4 @@
-import { asRivuletError, type RivuletError } from "../../base/errors.ts";
+import { asRivuletError } from "../../base/errors.ts";
 import type { Manifests } from "../../client/manifest/manifests.ts";
 import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import type { LoadedSegment } from "../../client/segments/playback.ts";
@@ -77,8 +77,12 @@ export class FoundManifest implements StreamHashes {
     this.#manifests.remove(this.#url);
   }
 
-  #whyUnlisted(url: string): RivuletError {
+  #whyUnlisted(segment: string): Unlisted {
     const { error } = this.#retries;
-    return error ? notFound(this.#url, error) : notListed(url, this.#manifests.all);
+    const { options, offer, discovery } = this.#parts;
+    if (!error) return notListed(segment, this.#manifests.all);
+    // A server that has not welcomed the page may well have the hashes.
+    if (options.signal && discovery.state !== "up") return "not-listed";
+    return notFound({ manifest: this.#url, segment }, error, offer.info);
   }
 }

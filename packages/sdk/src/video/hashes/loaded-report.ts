@@ -1,5 +1,11 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
-import { type LoadedFolder, MAX_LOADED_FILES, type SegmentPlace } from "../../content/segment-query.ts";
+import {
+  type CheckedSegment,
+  type LoadedFolder,
+  MAX_FIRST_SEGMENTS,
+  MAX_LOADED_FILES,
+  type SegmentPlace,
+} from "../../content/segment-query.ts";
 
 /** The service takes no more in one request. */
 const MAX_FOLDERS = 64;
@@ -9,6 +15,8 @@ const MAX_CHARACTERS = 100_000;
 export class LoadedReport {
   readonly #offered = new Map<string, SegmentPlace & { isReported: boolean }>();
   readonly #bytes = new Map<string, { originBytes: number; peerBytes: number }>();
+  readonly #first: CheckedSegment[] = [];
+  #gotCount = 0;
 
   /** Whether it offers a segment that the service does not know of. */
   get hasNews(): boolean {
@@ -20,6 +28,16 @@ export class LoadedReport {
     const key = place.folder + place.file;
     if (!this.#offered.has(key))
       dropOldest(this.#offered.set(key, { ...place, isReported }), MAX_LOADED_FILES);
+  }
+
+  /** The viewer has it from the origin. */
+  got(segment: CheckedSegment): void {
+    if (this.#gotCount++ < MAX_FIRST_SEGMENTS) this.#first.push(segment);
+  }
+
+  /** See `SegmentQuery.first`. */
+  takeFirst(): CheckedSegment[] | undefined {
+    return this.#first[0] && this.#first.splice(0);
   }
 
   count(folder: string, source: "originBytes" | "peerBytes", bytes: number): void {

@@ -1,7 +1,8 @@
+import { toBase64Url } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
-import type { PlayedSegment } from "../../client/segments/played-segment.ts";
+import { asNamed, type PlayedSegment } from "../../client/segments/played-segment.ts";
 import type { FileHashes } from "../../content/manifest.ts";
-import { placeOf } from "../../content/segment-query.ts";
+import { type CheckedSegment, placeOf } from "../../content/segment-query.ts";
 import { deferred } from "../../platform/timers.ts";
 
 const MAX_GROUPS = 4;
@@ -16,6 +17,10 @@ export interface OwnSegment {
   readonly headers: Headers | undefined;
   /** Whether this browser has loaded the same bytes before, so that they may be from the HTTP cache. */
   readonly isKnown: Promise<boolean>;
+}
+
+export async function asChecked({ segment, hashes }: OwnSegment): Promise<CheckedSegment> {
+  return { ...asNamed(segment), root: toBase64Url((await hashes()).root) };
 }
 
 /**

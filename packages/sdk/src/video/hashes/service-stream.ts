@@ -1,5 +1,5 @@
-import { toBase64Url } from "../../base/bytes.ts";
 import { minute, second } from "../../base/time.ts";
+import { pageNotes } from "../../client/page-notes.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { asRange, rangeAt, rangeOf, segmentUrl } from "../../client/segments/byte-ranges.ts";
@@ -21,7 +21,7 @@ import { HashCheck } from "./hash-check.ts";
 import { ListedSegments } from "./listed-segments.ts";
 import { LoadedReport } from "./loaded-report.ts";
 import { Meeting } from "./meeting.ts";
-import type { OwnSegment } from "./own-segments.ts";
+import { asChecked, type OwnSegment } from "./own-segments.ts";
 import { Playhead } from "./playhead.ts";
 import { SegmentLists } from "./segment-lists.ts";
 import { StoredTitle } from "./stored-title.ts";
@@ -75,6 +75,7 @@ export class ServiceStream implements StreamHashes {
   constructor(stream: ServedStream, parts: StreamParts) {
     const { playlist, service, isLive } = stream;
     const { options, environment, sources } = parts;
+    pageNotes().hasService = true;
     this.#stream = stream;
     this.#parts = parts;
     this.#check = new HashCheck(environment.now);
@@ -248,6 +249,7 @@ export class ServiceStream implements StreamHashes {
     // A viewer who only downloads indexes it too, as evidence for what peers send after it.
     if (this.#isClosed || (!seeds && (this.#stream.isLive || !this.#parts.policy.connects))) return;
     const file = await own.hashes();
+    this.#report.got(await asChecked(own));
     if (seeds && !hashed) await this.#segments.seed(keyOfSegment(segment), file, bytes);
     if (this.#isClosed) return;
     const isOnDisk = await this.#stored.keep(segment, {
@@ -338,11 +340,7 @@ export class ServiceStream implements StreamHashes {
       const own = this.#check.own.of(segment);
       const optional = this.#check.passed.has(segment);
       if (waiting) this.#offer(segment, true);
-      const check = own && {
-        ...asNamed(own.segment),
-        root: toBase64Url((await own.hashes()).root),
-        optional,
-      };
+      const check = own && { ...(await asChecked(own)), optional };
       const wanted = waiting ? [asNamed(segment), ...segment.next] : optional || check ? segment.next : [];
       const { pattern, group, isNamed } = segment;
       const follow = this.#stream.isLive && isNamed ? { track: pattern, group } : undefined;
@@ -360,6 +358,7 @@ export class ServiceStream implements StreamHashes {
       live: this.#stream.isLive,
       connected,
       wanted: [],
+      first: this.#report.takeFirst(),
       loaded: this.#report.take(),
       ...fields,
     };

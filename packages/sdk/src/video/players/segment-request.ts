@@ -1,5 +1,6 @@
 import { second } from "../../base/time.ts";
 import { isAuthHeader } from "../../client/http.ts";
+import { pageNotes } from "../../client/page-notes.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
 import { warnOfMistake } from "../../platform/console.ts";
 import type { PlayedStream, SegmentSource } from "./segment-source.ts";
@@ -42,16 +43,16 @@ export function sharedRequest(request: SegmentRequest): RivuletRequestInit | und
   if (!isShareable(url, init, request.authHeaders)) return undefined;
   const report = Object.fromEntries([...headers].filter(([name]) => CMCD_HEADER.test(name)));
   const timeoutMs = shortestTimeoutMs(request);
-  return {
-    ...init,
-    playback: {
-      dueInMs: dueMs,
-      ...(Number.isFinite(timeoutMs) && { timeoutMs }),
-      ...(isPart && { partMs }),
-      ...request.stream,
-      ...(Object.keys(report).length > 0 && { report }),
-    },
+  const playback = {
+    dueInMs: dueMs,
+    ...(Number.isFinite(timeoutMs) && { timeoutMs }),
+    ...(isPart && { partMs }),
+    ...request.stream,
+    ...(Object.keys(report).length > 0 && { report }),
   };
+  // Also while the page has no Rivulet yet.
+  pageNotes().segment = { url, playback };
+  return { ...init, playback };
 }
 
 /** No body pauses this long for peers: the engine falls back to the origin after 4 s without progress. */
@@ -87,12 +88,12 @@ export function isShareable(
 const reported = new Set<string>();
 
 /** Explains on the console, once, why a player loads segments itself: the site's owner may wonder. */
-export function leftToPlayer(reason: string, advice = ""): undefined {
+export function leftToPlayer(reason: string, fix = " Remove that setting to share them."): undefined {
   if (reported.has(reason)) return;
   reported.add(reason);
-  console.info(
-    `[rivulet] This page's player ${reason}, so those segments come from the origin, not from peers.${advice}`,
-  );
+  const why = `This page's player ${reason}, so those segments come from the origin, not from peers.`;
+  pageNotes().advice = { cause: "player-bypass", why, fix: fix.trim() };
+  console.info(`[rivulet] ${why}${fix}`);
 }
 
 /** The first supported minor version of each major version. The package's `peerDependencies` have the same. */
@@ -109,6 +110,7 @@ export function isSupported(player: keyof typeof SUPPORTED, version: string | un
   if (minor === undefined || Number(minor) >= (since[major] ?? Number.POSITIVE_INFINITY)) return true;
   const wanted = Object.entries(since).map((from) => `${from.join(".")} to ${from[0]}.x`);
   const message = `${player} ${version} is not supported, so segments come from the origin. Use ${wanted.join(" or ")}.`;
+  pageNotes().advice = { cause: "player-bypass", why: message, fix: "" };
   warnOfMistake("bad-option", message);
   return false;
 }

@@ -5,6 +5,9 @@ import type { Mapped, Mapping } from "./origin-map.ts";
 import { quoted } from "./quoting.ts";
 import { stripQuery } from "./strip-query.ts";
 
+const LOOPBACK = /^(localhost|127\.0\.0\.1|\[::1\])$/;
+const MAX_NAMED_PREFIXES = 5;
+
 /** The operator's allowlist against SSRF. Nothing else is ever fetched. */
 export class AllowedOrigins {
   readonly #origins: readonly string[];
@@ -90,13 +93,20 @@ export class AllowedOrigins {
     if (url.username !== "" || url.password !== "")
       return failed("url-malformed", "A URL must not contain a user name or a password.");
     if (findOrigin(this.#origins, url.origin) || this.mapped(url)) return { type: "allowed", url };
-    const hasOthers = this.#mappings.some(({ prefix }) => prefix.startsWith(`${url.origin}/`));
-    return failed(
-      "resource-origin-not-allowed",
-      hasOthers
-        ? `${quoted(url.origin)} is not in the server's --origins, and this path is below no prefix of --origin-map.`
-        : `${quoted(url.origin)} is not in the server's --origins: scheme, host and port must match.`,
+    const prefixes = this.#mappings
+      .map(({ prefix }) => prefix)
+      .filter((prefix) => prefix.startsWith(`${url.origin}/`));
+    const refusal = (why: string) => failed("resource-origin-not-allowed", `${quoted(url.origin)} ${why}`);
+    if (prefixes.length === 0)
+      return refusal("is not in the server's --origins: scheme, host and port must match.");
+    const why = "is mapped, but this path is below no prefix of --origin-map";
+    const forOwner = refusal(
+      `${why}, which has ${prefixes.slice(0, MAX_NAMED_PREFIXES).map(quoted).join(", ")}.`,
     );
+    // A path may be all that protects an unlisted video.
+    return LOOPBACK.test(url.hostname)
+      ? forOwner
+      : { ...refusal(`${why}; the server's log has those.`), forOwner: forOwner.message };
   }
 }
 

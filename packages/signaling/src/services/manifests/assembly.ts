@@ -25,6 +25,7 @@ import { SegmentLists } from "./segment-lists.ts";
 import type { ManifestSigner } from "./signer.ts";
 import { StreamManifests } from "./streams.ts";
 import { Tickets } from "./tickets.ts";
+import { ViewerUrls } from "./viewer-urls.ts";
 
 export interface AssemblyParts {
   /** Origins whose resources may be fetched; see `findOrigin`. */
@@ -67,7 +68,7 @@ export function assemble(given: AssemblyParts) {
   // The last sixteenth is for sessions.
   const ofSegments = options.manifestSegmentCacheBytes / 16;
   const source = new DigestSource(parts);
-  const digests = new DigestCache({ ...parts, source, cacheBytes: 2 * ofManifests + 5 * ofSegments });
+  const digests = new DigestCache({ ...parts, source, cacheBytes: 2 * ofManifests + 4.5 * ofSegments });
   const tickets = new Tickets(given.signer);
   const budget = new DownloadBudget({ ...parts, cacheBytes: 2 * ofSegments });
   const documents = new PlaylistDocuments({ ...parts, cacheBytes: 2 * ofSegments });
@@ -82,8 +83,22 @@ export function assemble(given: AssemblyParts) {
     cacheBytes: 4 * ofSegments,
   });
   const positions = new PlaylistPositions({ ...parts, reader, cacheBytes: ofSegments });
+  const viewerUrls = new ViewerUrls({ ...parts, cacheBytes: ofSegments / 2 });
   const files = new FileManifests({ ...parts, digests, cacheBytes: ofManifests });
   const streams = new StreamManifests({ ...parts, reader, digests, files, budget, cacheBytes: ofManifests });
   const lists = new SegmentLists({ ...parts, reader, digests, playlists, liveTracks, budget, positions });
-  return { ...parts, client, digests, tickets, budget, documents, reader, liveTracks, files, streams, lists };
+  return {
+    ...parts,
+    client,
+    digests,
+    tickets,
+    budget,
+    documents,
+    reader,
+    liveTracks,
+    files,
+    streams,
+    lists,
+    viewerUrls,
+  };
 }

@@ -64,6 +64,8 @@ export interface Failure {
   readonly type: "failed";
   readonly code: FailureCode;
   readonly message: string;
+  /** For the log, in place of `message`: it has what no viewer may know. */
+  readonly forOwner?: string;
   /** Of the origin's response. */
   readonly status?: number;
   /** The origin's `Retry-After`. */

@@ -48,6 +48,7 @@ interface SegmentListsParts extends CommonParts {
 
 interface Listed {
   readonly list: SealedManifest;
+  readonly isEmpty: boolean;
   /** See `Tickets`. */
   readonly ticket: string | undefined;
 }
@@ -116,7 +117,11 @@ export class SegmentLists {
     const why = slot && viewing && !ticket && playlists.whyUseless(viewing);
     if (why && segments[0]) problems.unpushed(segments[0].url, why);
     const text = formatSegmentList({ isLive: call.isLive, segments });
-    return { list: ensure(this.#sealed, text, () => signer.seal(text)), ticket };
+    return {
+      list: ensure(this.#sealed, text, () => signer.seal(text)),
+      isEmpty: segments.length === 0,
+      ticket,
+    };
   }
 
   /** The page has named the segments, and the download budget decides which are worth a download. */

@@ -2,6 +2,7 @@ import {
   type CheckedSegment,
   type FollowedTrack,
   type LoadedFolder,
+  MAX_FIRST_SEGMENTS,
   MAX_LOADED_FILES,
   MAX_WANTED_SEGMENTS,
   type SegmentQuery,
@@ -26,11 +27,12 @@ export interface ListRequest {
 }
 
 /** `POST /segments`: see `SegmentQuery`. */
-export interface NamedRequest extends Omit<SegmentQuery, "check" | "wanted"> {
+export interface NamedRequest extends Omit<SegmentQuery, "check" | "first" | "wanted"> {
   readonly type: "named";
   /** It may be on any origin. */
   readonly playlist: URL;
   readonly check: (Section & Pick<CheckedSegment, "root" | "optional">) | undefined;
+  readonly first: readonly (Section & Pick<CheckedSegment, "root">)[];
   readonly wanted: readonly Section[];
 }
 
@@ -75,8 +77,19 @@ export function readNamedRequest(query: string, body: string): NamedRequest | Fa
   const playlist = new URLSearchParams(query).get("playlist");
   if (!playlist) return missing("playlist");
   try {
-    const { viewer, title, live, connected, waiting, follow, check, wanted, loaded, token } =
-      JSON.parse(body);
+    const {
+      viewer,
+      title,
+      live,
+      connected,
+      waiting,
+      follow,
+      check,
+      first = [],
+      wanted,
+      loaded,
+      token,
+    } = JSON.parse(body);
     expect(isText(viewer, MAX_VIEWER_LENGTH), `"viewer" must have 1 to ${MAX_VIEWER_LENGTH} characters`);
     expect(check === undefined || isText(check.root, 64), '"check" needs a "root"');
     const folders = listOf(loaded, "loaded", MAX_FOLDERS).map(folderOf);
@@ -95,6 +108,7 @@ export function readNamedRequest(query: string, body: string): NamedRequest | Fa
       waiting: waiting === true,
       follow: follow === undefined ? undefined : followedOf(follow),
       check: check && { ...sectionOf(check), root: check.root, optional: check.optional === true },
+      first: listOf(first, "first", MAX_FIRST_SEGMENTS).map(firstOf),
       wanted: listOf(wanted, "wanted", MAX_WANTED_SEGMENTS).map(sectionOf),
       loaded: folders,
       token: typeof token === "string" && /^[\w-]{1,64}$/.test(token) ? token : undefined,
@@ -117,8 +131,9 @@ function allowedUrl(name: string, text: string | null, origins: AllowedOrigins):
   return read.code === "resource-origin-not-allowed" ? notAllowed(name, read) : read;
 }
 
-export function notAllowed(what: string, { code, message }: Failure): Failure {
-  return failed(code, `The ${what}'s origin ${message} Add it there to share this ${what}.`);
+export function notAllowed(what: string, { code, message, forOwner = message }: Failure): Failure {
+  const text = (why: string) => `The ${what}'s origin ${why} Add it there to share this ${what}.`;
+  return { ...failed(code, text(message)), forOwner: text(forOwner) };
 }
 
 function missing(name: string): Failure {
@@ -132,6 +147,11 @@ function sectionOf({ url, range }: Fields): Section {
   const { offset, sizeBytes } = range as Fields;
   expect(isCount(offset) && isCount(sizeBytes) && sizeBytes > 0, '"range" needs "offset" and "sizeBytes"');
   return { url: urlOf(url), range: { offset, sizeBytes } };
+}
+
+function firstOf(fields: Fields): NamedRequest["first"][number] {
+  expect(isText(fields.root, 64), 'each of "first" needs a "root"');
+  return { ...sectionOf(fields), root: fields.root };
 }
 
 function followedOf({ track, group }: Fields): FollowedTrack {

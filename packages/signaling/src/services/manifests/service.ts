@@ -32,6 +32,7 @@ import {
   manifestResponse,
   PREFLIGHT,
   pageRefusal,
+  withAdvice,
 } from "./response.ts";
 import { costOf, readListRequest, readNamedRequest } from "./segment-request.ts";
 import { exclusion } from "./segment-rules.ts";
@@ -221,7 +222,7 @@ export class ManifestService implements Service {
     { method, query, readBody }: HttpRequest,
     page: Caller,
   ): Promise<ManifestResponse | Failure> {
-    const { origins, documents, lists, problems } = this.#parts;
+    const { origins, documents, lists, problems, viewerUrls } = this.#parts;
     const charge = (count = 1) => this.#charge(this.#requests, page, count);
     const body = (method === "POST" ? await readBody?.(MAX_SEGMENT_QUERY_BYTES) : undefined) ?? "";
     if (body === NO_ROOM)
@@ -238,8 +239,12 @@ export class ManifestService implements Service {
       problems.token(playlist, request.token);
     const chargePlaylist = () => this.#charge(this.#fetches, page, 1);
     const session = this.#sessionOf(playlist, page);
+    if (request.type === "named") viewerUrls.note(request, page.address);
     const found = await lists.listOf(request, { ...page, charge, chargePlaylist, session });
-    return "type" in found ? found : listResponse(found.list, found.ticket);
+    const hasNoHashes = request.type === "named" && request.waiting && ("type" in found || found.isEmpty);
+    const flags = hasNoHashes ? viewerUrls.advise(request, page.address) : undefined;
+    if (!("type" in found)) return withAdvice(listResponse(found.list, found.ticket), flags);
+    return flags ? withAdvice(failureResponse(found), flags) : found;
   }
 
   async #find(query: string, caller: Caller): Promise<Served | Failure> {

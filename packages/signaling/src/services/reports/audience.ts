@@ -1,4 +1,5 @@
 import {
+  type CauseName,
   type PeerId,
   type ReportMessage,
   type SitePolicy,
@@ -40,6 +41,7 @@ interface Reporter {
   readonly site: string;
   readonly limits: ConnectionLimits;
   title: string;
+  cause?: CauseName | undefined;
   readonly page: Page;
   /** Where it counts as a viewer; undefined until a report is accepted. */
   row?: LedgerRow | undefined;
@@ -88,6 +90,7 @@ export class Audience {
     if (result !== "accepted") return;
     const { report } = received;
     reporter.title = titleName(report.title);
+    reporter.cause = report.cause;
     const row = this.ledger.enter(reporter, now);
     this.#seat(reporter, row);
     this.#witness(row, connection, reporter);
@@ -133,7 +136,12 @@ export class Audience {
   /** This process's share of a status. */
   part(selection: Selection): Part {
     const now = this.#parts.runtime.epochNow();
-    return partOf(selection, { ledger: this.ledger, viewers: this.#viewersByRow(), now });
+    return partOf(selection, {
+      ledger: this.ledger,
+      viewers: this.#viewersByRow(),
+      pages: this.#reporters.values(),
+      now,
+    });
   }
 
   /** `parts`: of all processes. */

@@ -1,4 +1,4 @@
-import { MAX_TITLE_LENGTH } from "@rivulet/sdk/protocol";
+import { CAUSES, MAX_TITLE_LENGTH } from "@rivulet/sdk/protocol";
 import { readProcessId } from "../../cluster/messages.ts";
 import { ifValid, invalid, type JsonRecord, list, record, tuple } from "../../json/read.ts";
 import type { Selection } from "../../monitoring/status.ts";
@@ -75,7 +75,15 @@ function selection({ period, site, title }: JsonRecord): Selection {
 }
 
 /** The defaults are for processes of an earlier release. */
-function part({ rows, series, strata, peaks = [], began = [], fetchedBytes = 0 }: JsonRecord): Part {
+function part({
+  rows,
+  series,
+  strata,
+  peaks = [],
+  causes = [],
+  began = [],
+  fetchedBytes = 0,
+}: JsonRecord): Part {
   const row = (value: unknown) => {
     const fields = record(value);
     return { ...named(fields), viewers: number(fields.viewers), tally: numbers(fields.tally, TALLY_LENGTH) };
@@ -85,6 +93,10 @@ function part({ rows, series, strata, peaks = [], began = [], fetchedBytes = 0 }
     series: steps(series),
     strata: list(strata, stratum),
     peaks: pairs(peaks, number, number),
+    // A later release may know more.
+    causes: pairs(causes, String, number).flatMap(([name, viewers]) =>
+      CAUSES.filter((cause) => cause === name).map((cause) => [cause, viewers] as const),
+    ),
     began: pairs(began, siteOf, number),
     fetchedBytes: number(fetchedBytes),
   };

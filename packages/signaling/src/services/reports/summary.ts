@@ -1,4 +1,4 @@
-import type { SitePolicy } from "@rivulet/sdk/protocol";
+import type { CauseName, SitePolicy } from "@rivulet/sdk/protocol";
 import { CountMap, ensure } from "../../maps.ts";
 import type { AudienceStatus, Row, Selection, Step, Verdict } from "../../monitoring/status.ts";
 import { addStep, firstStep, PERIODS, type Period, stepAt } from "./history.ts";
@@ -14,6 +14,7 @@ export interface Part {
   /** Of the selection. */
   readonly series: readonly (readonly [at: number, tally: Tally])[];
   readonly peaks: readonly (readonly [at: number, viewers: number])[];
+  readonly causes: readonly (readonly [cause: CauseName, viewers: number])[];
   readonly strata: readonly Stratum[];
   /** When each site's comparison began, whatever is selected. */
   readonly began: Strata["began"];
@@ -36,15 +37,20 @@ function isSelected(selection: Selection, place: Place): boolean {
 interface PartSource {
   readonly ledger: Ledger;
   readonly viewers: ReadonlyMap<LedgerRow, number>;
+  readonly pages: Iterable<{ readonly row?: LedgerRow | undefined; readonly cause?: CauseName | undefined }>;
   readonly now: number;
 }
 
-export function partOf(selection: Selection, { ledger, viewers, now }: PartSource): Part {
+export function partOf(selection: Selection, { ledger, viewers, pages, now }: PartSource): Part {
+  // A title may be public only by the visits of all processes together.
+  const isShown = (row: LedgerRow) =>
+    isSelected(selection, row) || isSelected(selection, { site: row.site, title: shownTitle(row) });
+  const causes = new CountMap<CauseName>();
+  for (const { row, cause } of pages) if (row && cause && isShown(row)) causes.add(cause);
   const series = new Map<number, Tally>();
   const rows = [...ledger.rows].map((row): PartRow => {
     const { site, title, isShared, marks } = row;
-    // A title may be public only by the visits of all processes together.
-    const isInSeries = isSelected(selection, row) || isSelected(selection, { site, title: shownTitle(row) });
+    const isInSeries = isShown(row);
     const tally = emptyTally();
     for (const [at, step] of row.history.read(now)[selection.period]) {
       addTo(tally, step);
@@ -56,6 +62,7 @@ export function partOf(selection: Selection, { ledger, viewers, now }: PartSourc
   return {
     rows,
     series: [...series],
+    causes: [...causes],
     peaks: ledger.peaks.read(selection),
     strata: ledger.strata.all.filter((one) => isOfSite(selection, one)),
     began: ledger.strata.began,
@@ -77,6 +84,8 @@ export function statusOf(selection: Selection, { parts, policyOf, now }: StatusS
   const [all] = merged(selected.map((row) => ({ ...row, site: "", title: "" })));
   const viewers = all?.viewers ?? 0;
   const rowOf = (name: string, row: PartRow): Row => ({ name, totals: totalsOf(row.tally, row.viewers) });
+  const causes = new CountMap<CauseName>();
+  for (const [cause, count] of parts.flatMap((part) => part.causes)) causes.add(cause, count);
   return {
     selection,
     now,
@@ -90,6 +99,7 @@ export function statusOf(selection: Selection, { parts, policyOf, now }: StatusS
     titles: rows
       .filter((row) => isOfSite(selection, row) && !isOnlyPassedThrough(row))
       .map((row) => ({ ...rowOf(row.title, row), site: row.site })),
+    causes: all ? Object.fromEntries(causes) : {},
     verdict: selectedVerdict(selection, parts),
     fetchedBytes: parts.reduce((sum, part) => sum + part.fetchedBytes, 0),
   };

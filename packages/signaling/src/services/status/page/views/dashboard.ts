@@ -3,6 +3,7 @@ import type { Selection, StatusBody } from "../../../../monitoring/status.ts";
 import { clockTime } from "../format.ts";
 import { deliveredBytes, sum } from "../ratios.ts";
 import type { Actions, State } from "../state.ts";
+import { causesView } from "./causes.ts";
 import { historyView } from "./history.ts";
 import { card, nameView, OTHER_SITES, OTHER_TITLES, selectionLink, type View } from "./parts.ts";
 import { reasonsView } from "./reasons.ts";
@@ -30,6 +31,7 @@ export function dashboardView({ status, failure }: State & { type: "status" }, a
     isEmpty
       ? emptyView(status)
       : [
+          causesView(status),
           verdictView(status),
           totalsView(totals),
           historyView(status),

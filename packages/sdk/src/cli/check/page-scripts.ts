@@ -1,0 +1,56 @@
+import { MIB } from "../../base/bytes.ts";
+import { parseUrl } from "../../platform/urls.ts";
+import { attributeOf, type Element, textOf } from "../prepare/html-page.ts";
+import { optional } from "./checklist.ts";
+import type { Setup } from "./setup.ts";
+
+export interface PageScript {
+  /** In the document. */
+  readonly index: number;
+  /** Empty for an inline script. */
+  readonly src: string;
+  /** Empty if it was not read. */
+  readonly code: string;
+  /** The attribute that makes it run after the parser has passed it. */
+  readonly delayedBy: "async" | "defer" | 'type="module"' | undefined;
+}
+
+const MAX_READ_SCRIPTS = 16;
+const MAX_SCRIPT_BYTES = 4 * MIB;
+
+/** The page's scripts, with the code of its own. `isKnown`: by its `src`, a script needs no reading. */
+export function readPageScripts(setup: Setup, isKnown: (src: string) => boolean): Promise<PageScript[]> {
+  const { html, tag, base, visitor } = setup;
+  let left = MAX_READ_SCRIPTS;
+  const read = async (src: string) => {
+    const url = parseUrl(src, base);
+    if (url?.origin !== setup.url.origin || isKnown(src) || /rivulet-\w+\.js/.test(src) || left-- <= 0)
+      return "";
+    const response = await optional(
+      visitor.load(url, { what: "a script", mode: "no-cors", maxBytes: MAX_SCRIPT_BYTES }),
+    );
+    return response?.status === 200 ? response.body.toString() : "";
+  };
+  const elements = html.all("script").filter((one) => one !== tag);
+  return Promise.all(
+    elements.map(async (element, index) => {
+      const src = attributeOf(element, "src") ?? "";
+      return { index, src, code: src ? await read(src) : textOf(element), delayedBy: delayOf(element, src) };
+    }),
+  );
+}
+
+function delayOf(element: Element, src: string): PageScript["delayedBy"] {
+  const has = (name: string) => src !== "" && attributeOf(element, name) !== undefined;
+  if (has("async")) return "async";
+  if (attributeOf(element, "type")?.trim().toLowerCase() === "module") return 'type="module"';
+  return has("defer") ? "defer" : undefined;
+}
+
+/** Whether browsers always run `first` before `second`. */
+export function runsBefore(first: PageScript, second: PageScript): boolean {
+  const isAbove = first.index < second.index;
+  if (first.delayedBy === "async") return false;
+  const isSecondDeferred = second.delayedBy !== undefined && second.delayedBy !== "async";
+  return first.delayedBy ? isSecondDeferred && isAbove : isSecondDeferred || isAbove;
+}

@@ -1,0 +1,142 @@
+import { MIB } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
+import { servedResources } from "../../client/manifest/served-resources.ts";
+import type { GivenOptions } from "../../client/options.ts";
+import { pageNotes } from "../../client/page-notes.ts";
+import type { Rivulet } from "../../client/rivulet.ts";
+import { observeTimings } from "../../platform/loads.ts";
+import { isMarked } from "../../platform/origin/mark.ts";
+import type { Advice } from "../../protocol/advice/causes.ts";
+import type { Problem } from "../../protocol/advice/problems.ts";
+
+/** Under this key an instance has its `Symptoms`, for the debug panel. */
+export const SYMPTOMS = Symbol.for("rivulet.symptoms");
+
+const LOOK_AFTER_MS = 5 * second;
+/** As for `rivulet prepare`. */
+const LARGE_BYTES = 4 * MIB;
+/** A file without controls that is no longer than this is taken for an advert, s. */
+const MAX_ADVERT = 60;
+/** Peers that were connected at so many looks have had time to deliver. */
+export const LOOKS_FOR_PEERS = 3;
+
+/** What is observed besides the instance. A `Visit` is one. */
+export interface ObservedPage {
+  readonly options: GivenOptions;
+  readonly hasPlayer: boolean;
+  readonly waiting?:
+    | {
+        readonly presence: { readonly hasOwnTab?: boolean; readonly swarms: ReadonlyMap<unknown, number> };
+        readonly swarms: { lists(url: string): boolean };
+      }
+    | undefined;
+}
+
+/** `rivulet-advice.js`. */
+export interface AdviceScript {
+  advise(symptoms: Symptoms): Promise<Advice[]>;
+}
+
+/**
+ * Notices that a page has played video or loaded a large file, and has saved nothing although it could have. Only then does it
+ * load the script that finds the cause. That may be of a later release, so the members keep their names.
+ */
+export class Symptoms {
+  declare readonly rivulet: Pick<Rivulet, "stats" | "error" | "lists" | "on">;
+  declare readonly page: ObservedPage;
+  readonly problems: Problem[] = [];
+  /** Plays from a `MediaSource`. */
+  declare video: HTMLVideoElement | undefined;
+  declare file: { readonly url: string; readonly isVideo?: boolean } | undefined;
+  /** A request of a script has failed without a status. */
+  declare hasFailure: boolean | undefined;
+  looksWithPeers = 0;
+  readonly #load: () => Promise<AdviceScript>;
+  readonly #signal: AbortSignal;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(
+    rivulet: Symptoms["rivulet"],
+    page: ObservedPage,
+    parts: { load(): Promise<AdviceScript>; readonly signal: AbortSignal },
+  ) {
+    const { signal } = parts;
+    this.rivulet = Object.assign(rivulet, { [SYMPTOMS]: this });
+    this.page = page;
+    this.#load = parts.load;
+    this.#signal = signal;
+    rivulet.on("problem", (problem) => {
+      if (!this.problems.some(({ code }) => code === problem.code)) this.problems.push(problem);
+      this.lookSoon();
+    });
+    rivulet.on("peer-connected", () => this.lookSoon());
+    const stop = observeTimings(
+      ({ name: url, initiatorType, encodedBodySize = 0, responseStatus }) => {
+        if (responseStatus === 0 && /fetch|xml/.test(initiatorType)) this.hasFailure = true;
+        else if (encodedBodySize >= LARGE_BYTES && initiatorType !== "video" && !isMarked(url))
+          this.file ??= { url };
+        else return;
+        this.lookSoon();
+      },
+      { buffered: true },
+    );
+    signal.addEventListener("abort", stop);
+    addEventListener("playing", ({ target }) => this.played(target as HTMLVideoElement), {
+      capture: true,
+      signal,
+    });
+    for (const video of document.querySelectorAll("video")) this.played(video);
+  }
+
+  played(video: HTMLVideoElement): void {
+    const { currentSrc: url } = video;
+    if (video.paused || !video.videoWidth || isBackground(video)) return;
+    if (url.startsWith("blob:")) this.video = video;
+    else if (url.startsWith("http") && (video.controls || video.duration > MAX_ADVERT))
+      this.file = { url, isVideo: true };
+    this.lookSoon();
+  }
+
+  lookSoon(): void {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      if (this.rivulet.stats.peers.length > 0 && ++this.looksWithPeers < LOOKS_FOR_PEERS) this.lookSoon();
+      void this.look();
+    }, LOOK_AFTER_MS);
+  }
+
+  /** Resolves with the mistakes that were found. The console gets the first of them. */
+  async look(): Promise<Advice[]> {
+    if (this.#signal.aborted || !this.#hasSymptom) {
+      pageNotes().cause = undefined;
+      return [];
+    }
+    // The browser has logged a script that is missing.
+    return this.#load()
+      .then((script) => script.advise(this))
+      .catch(() => []);
+  }
+
+  /** The large file, unless it has hashes or is excluded. Beside a player, it is a poster or an advert. */
+  get unlistedFile(): Symptoms["file"] {
+    const { file, page } = this;
+    if (!file || page.hasPlayer || !servedResources(page.options)(file.url)) return undefined;
+    return (page.waiting?.swarms ?? this.rivulet).lists(file.url) ? undefined : file;
+  }
+
+  get #hasSymptom(): unknown {
+    const { peerBytes, uploadedBytes, originBytes, originReasons, tracker } = this.rivulet.stats;
+    const { segment, advice } = pageNotes();
+    // An error is on the console already.
+    if (peerBytes + uploadedBytes > 0 || this.rivulet.error) return false;
+    if (advice || (this.video && !segment) || this.unlistedFile) return true;
+    if (this.hasFailure && this.page.hasPlayer && originBytes === 0) return true;
+    if (!segment && !this.file && originBytes < LARGE_BYTES) return false;
+    const hasIdlePeers = this.looksWithPeers > 1 && originBytes > 2 * (originReasons?.alone ?? 0);
+    return hasIdlePeers || tracker === "down" || this.problems[0] || this.page.waiting?.presence.hasOwnTab;
+  }
+}
+
+export function isBackground({ loop, controls }: HTMLVideoElement): boolean {
+  return loop && !controls;
+}

@@ -1,0 +1,38 @@
+import { REASON_TEXTS } from "../signaling/reason-texts.ts";
+import type { Advice, CauseName } from "./causes.ts";
+import * as player from "./player-advice.ts";
+import * as server from "./server-advice.ts";
+
+const SEE_PAGE = "The page's console and `rivulet check` name the fix.";
+
+const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> = {
+  "not-running": () => ({ why: "Rivulet cannot run in the page.", fix: SEE_PAGE }),
+  "no-cors": server.noCors,
+  csp: server.blockedByCsp,
+  "server-unreachable": server.serverUnreachable,
+  "origin-refused": server.originRefused,
+  "websocket-refused": server.websocketRefused,
+  "adapter-missing": player.adapterMissing,
+  "adapter-too-early": player.adapterTooEarly,
+  "player-too-early": () => player.playerTooEarly("any defer or async"),
+  "unknown-player": player.unknownPlayer,
+  "native-playback": player.nativePlayback,
+  "player-bypass": () => player.playerBypass("The page's console names the setting that causes this."),
+  "urls-differ": server.urlsDiffer,
+  "service-off": server.serviceOff,
+  "not-mapped": () => ({
+    why: "The signaling server hashes video, but not on this video's host.",
+    fix: SEE_PAGE,
+  }),
+  "no-hashes": () => ({ why: REASON_TEXTS["not-listed"].why, fix: SEE_PAGE }),
+  "plain-video": player.plainVideo,
+  "file-unlisted": player.fileUnlisted,
+  "peers-unreachable": () => ({ why: REASON_TEXTS["no-route"].why, fix: REASON_TEXTS["no-route"].advice }),
+  "short-buffer": player.shortBuffer,
+  "own-tabs": player.ownTabs,
+};
+
+/** The words for a cause that pages have reported. A report has no details, so no visitor can write advice for the owner. */
+export function adviceForAudience(cause: CauseName): Advice {
+  return { ...WITHOUT_DETAILS[cause](), cause };
+}

@@ -1,0 +1,86 @@
+// The words for mistakes in the set-up of the signaling server or the CDN.
+
+import type { ManifestServiceInfo } from "../signaling/welcome.ts";
+import type { Advice } from "./causes.ts";
+
+export function noCors(host = "The video's host", page = "*", what = "the video"): Advice {
+  return {
+    cause: "no-cors",
+    why: `${host} sends ${what} without Access-Control-Allow-Origin.`,
+    fix: `Send "Access-Control-Allow-Origin: ${page}" from that host, once, and purge its cache.`,
+  };
+}
+
+export function blockedByCsp(server = "the signaling server"): Advice {
+  return {
+    cause: "csp",
+    why: "The page's Content Security Policy (CSP) blocks the signaling server.",
+    fix: `Add ${server} to its connect-src.`,
+  };
+}
+
+export function serverUnreachable(server = "its URL"): Advice {
+  return {
+    cause: "server-unreachable",
+    why: `No signaling server responds at ${server}.`,
+    fix: "Start rivulet-signal there, or correct the page's signal URL.",
+  };
+}
+
+export function originRefused(page = "ORIGIN"): Advice {
+  return {
+    cause: "origin-refused",
+    why: `The signaling server refuses pages of ${page}.`,
+    fix: `Start it with --allow-origin ${page}`,
+  };
+}
+
+export function websocketRefused(): Advice {
+  return {
+    cause: "websocket-refused",
+    why: "The signaling server responds, but the page's WebSocket is refused.",
+    fix: "Let your proxy forward WebSocket upgrades. If it does, the server's log names the limit or the token at fault.",
+  };
+}
+
+/** `folder`: the URL of the video's folder. */
+export function serviceOff(folder = "URL"): Advice {
+  return {
+    cause: "service-off",
+    why: "The segments have no hashes: the signaling server hashes no video, and there is no rivulet.json beside the playlist.",
+    fix: `Start the server with --origin-map ${folder}=FOLDER, or with --origins if it cannot read the files.`,
+  };
+}
+
+/** A welcome has the hosts of the server's map, and not its paths, which may be secret. */
+export function notMapped(
+  folder: string,
+  { origins, mapped }: Pick<ManifestServiceInfo, "origins" | "mapped">,
+): Advice {
+  const host = folder.split("/", 3).join("/");
+  return {
+    cause: "not-mapped",
+    why: `The signaling server hashes video of ${origins.join(", ")}, but this one is on ${host}.`,
+    fix: `Load it from there, or ${mapped ? `give the server's map the prefix ${folder}` : `add ${host} to the server's origins`}.`,
+  };
+}
+
+/** `flags`: see `UrlDifference`. */
+export function urlsDiffer(
+  flags = "--manifest-ignore-path or --manifest-ignore-query, as its log says",
+): Advice {
+  return {
+    cause: "urls-differ",
+    why: "Viewers load the same segments under different URLs, so they cannot share them.",
+    fix: `If the part that differs only names the viewer, start the signaling server with ${flags}`,
+  };
+}
+
+/** `message`: the service's own, which has the fix. */
+export function serviceRefused(status: number, message = ""): Advice {
+  return {
+    cause: "no-hashes",
+    why: `The segments have no hashes. The manifest service returned HTTP ${status}.`,
+    fix: message,
+  };
+}

@@ -1,0 +1,28 @@
+import { adviceForAudience, CAUSES, type CauseName, rankCauses } from "@rivulet/sdk/protocol";
+import { h } from "preact";
+import type { AudienceStatus } from "../../../../monitoring/status.ts";
+import { count, counted } from "../format.ts";
+import { card, type View } from "./parts.ts";
+
+/** What the consoles of the open pages say. */
+export function causesView({ causes = {}, totals }: AudienceStatus): View {
+  const viewersOf = (cause: string) => causes[cause as CauseName] ?? 0;
+  const found = CAUSES.filter((cause) => viewersOf(cause) > 0).map(adviceForAudience);
+  const rows = rankCauses({ found })
+    .sort((a, b) => viewersOf(b.cause) - viewersOf(a.cause))
+    .map(({ cause, why, fix }) =>
+      h(
+        "li",
+        { key: cause },
+        h("strong", null, why),
+        h("span", { class: "muted" }, `${count(viewersOf(cause))} of ${counted(totals.viewers, "viewer")}`),
+        h("p", null, withCode(fix)),
+      ),
+    );
+  return rows.length > 0 && card("causes", "Why viewers save nothing now", h("ul", null, rows));
+}
+
+/** Advice has commands between backticks. */
+export function withCode(text: string): View[] {
+  return text.split("`").map((part, at) => (at % 2 ? h("code", null, part) : part));
+}
