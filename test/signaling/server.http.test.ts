@@ -132,3 +132,22 @@ test("a response that never comes does not keep the server from closing", async 
   }
   await server.close();
 });
+
+test("any page can read whether the server refuses its origin", async (t) => {
+  const open = await runningServer(t);
+  const guarded = await runningServer(t, { allowOrigins: ["https://*.site.example"] });
+  for (const [server, origin, extra] of [
+    [open, "https://other.example", {}],
+    [guarded, undefined, {}],
+    [guarded, "https://www.site.example", {}],
+    [guarded, "https://other.example", { refusesOrigin: true }],
+    [guarded, "null", { refusesOrigin: true }],
+  ] as const) {
+    const response = await fetch(httpUrl(server, "/"), { headers: origin ? { origin } : {} });
+    assert.deepEqual(
+      [response.status, response.headers.get("access-control-allow-origin"), await response.json()],
+      [426, "*", { code: "upgrade-required", ...extra }],
+      origin,
+    );
+  }
+});

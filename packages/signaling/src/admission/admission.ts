@@ -78,7 +78,7 @@ export class Admission {
   /** Why this client may not connect; undefined when it may. Counts nothing. */
   refusal({ origin, address }: Arrival, protocol: Protocol, now: number): AdmissionRefusal | undefined {
     if (this.isDraining) return { status: 503, code: "draining" };
-    if (!this.#allows(origin, protocol)) return { status: 403, code: "origin-not-allowed" };
+    if (!this.allowsOrigin(origin, protocol)) return { status: 403, code: "origin-not-allowed" };
     if (this.#connections >= this.#options.maxConnections) {
       return { status: 503, code: "too-many-connections" };
     }
@@ -124,7 +124,7 @@ export class Admission {
    * Browsers always send an `Origin` (RFC 6455 §4.1), so a client without one is a program, such as `rivulet seed`, which
    * could as well forge one. The WebTorrent tracker still refuses those: it would be a public tracker for torrent clients.
    */
-  #allows(origin: string | undefined, protocol: Protocol): boolean {
+  allowsOrigin(origin: string | undefined, protocol: Protocol): boolean {
     if (this.#origins.isEmpty) return true;
     return origin === undefined ? protocol === "rivulet" : this.#origins.has(origin);
   }

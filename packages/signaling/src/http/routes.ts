@@ -97,13 +97,20 @@ export class Routes {
     const { address } = admission.arrivalOf(socket.remoteAddress, headers);
     const readBody = (maxBytes: number) => this.#bodies.read(incoming, address, maxBytes);
     const request = { method, path, query: rawQueryOf(url), headers, address, readBody };
-    if (protocolAt(path, options)) return unlessGet(request) ?? UPGRADE_REQUIRED;
+    const protocol = protocolAt(path, options);
+    if (protocol) return unlessGet(request) ?? this.#upgradeRequired(request, protocol);
     if (path === "/healthz") return unlessGet(request) ?? liveness(summary());
     if (path === "/readyz") return unlessGet(request) ?? readiness(stats(), admission.connections);
     // Proxies hide the metrics from the public by this path, so no other spelling of it is accepted.
     if (/^\/metrics(\?|$)/.test(url))
       return unlessGet(request) ?? operatorToken.refusal(request) ?? this.#scrape();
     return services.first((service) => service.respond?.(request)) ?? NOT_FOUND;
+  }
+
+  /** Browsers hide why a WebSocket failed, so a page can find out here whether its origin is the cause. */
+  #upgradeRequired({ headers: { origin } }: HttpRequest, protocol: Protocol): HttpResponse {
+    if (origin === undefined || this.#parts.admission.allowsOrigin(origin, protocol)) return UPGRADE_REQUIRED;
+    return { ...UPGRADE_REQUIRED, body: { ...UPGRADE_REQUIRED.body, refusesOrigin: true } };
   }
 
   async #scrape(): Promise<HttpResponse> {
@@ -126,11 +133,11 @@ export function unlessGet({ method }: HttpRequest): HttpResponse | undefined {
 
 const NOT_FOUND: HttpResponse = { status: 404, body: { code: "not-found" } }; // The path is unknown, or its feature is off. Check the URL and `basePath`.
 /** For plain requests to a path on which only WebSockets are served. */
-const UPGRADE_REQUIRED: HttpResponse = {
+const UPGRADE_REQUIRED = {
   status: 426,
   body: { code: "upgrade-required" }, // A plain HTTP request reached a WebSocket path. Have the proxy forward the `Upgrade` header.
-  headers: { upgrade: "websocket" },
-};
+  headers: { upgrade: "websocket", "access-control-allow-origin": "*" },
+} satisfies HttpResponse;
 
 /** The whole response as a string, for the socket of an upgrade, which has no response object. */
 export function rawResponse(reply: HttpResponse): string {
