@@ -87,3 +87,15 @@ test("whatever is logged, a line stays one line of JSON", () => {
     }),
   );
 });
+
+test("a suggested pattern keeps its lookahead, and no query hides behind one", () => {
+  const written = (text: string): string => {
+    const { log, lines } = logged();
+    log.warn({}, text);
+    return JSON.parse(lines[0] ?? "").msg;
+  };
+  for (const text of ["Set '/s=[^/]+(?=/)'.", "/v\\d+(?=/)", "/a(?=/)|/(?:b|c)(?=/), then restart"])
+    assert.equal(written(text), text);
+  for (const url of ["/(?=/)&token=", "/(?=/)?token=", "/(?=/)&", "/?a=(?=/)", "/?a(?=/)=", "/?=/)", "/(?="])
+    assert.doesNotMatch(written(`${url}hunter2`), /hunter2/);
+});

@@ -50,7 +50,16 @@ const TOKEN = /\beyJ[\w-]+\.[\w-]+\.[\w-]*/g;
 
 /** Whoever reads the log must not find a token to connect with. */
 function withoutTokens(text: string): string {
-  return text.replace(QUERY, "?…").replace(TOKEN, "(token)");
+  return text.replace(QUERY, redactedQuery).replace(TOKEN, "(token)");
+}
+
+/** Part of the patterns that the log suggests for flags. It looks like the start of a query. */
+const LOOKAHEAD = "(?=/)";
+
+function redactedQuery(query: string, at: number, text: string): string {
+  if (!text.startsWith(LOOKAHEAD, at - 1)) return "?…";
+  const hasParameter = /[=&]/.test(`(${query}`.replaceAll(LOOKAHEAD, ""));
+  return hasParameter ? `${LOOKAHEAD.slice(1)}…` : query;
 }
 
 /** Bytes of lines that wait for a slow reader: some thousands of lines. Further ones are lost. */
