@@ -4,6 +4,7 @@ import { second } from "@rivulet/sdk/protocol";
 import { type DestinationStream, pino, stdSerializers, stdTimeFunctions } from "pino";
 import type { LogLevel } from "../config/options.ts";
 import { ifValid } from "../json/read.ts";
+import { plainLine } from "./plain-line.ts";
 
 /** Fields of a line besides its text. `error` is written with its stack and its cause. */
 export type LogFields = Readonly<Record<string, unknown>>;
@@ -16,7 +17,7 @@ export interface Logger {
   error(fields: LogFields, text: string): void;
 }
 
-/** Writes lines of JSON, to standard error by default. */
+/** Writes lines of JSON, to standard error by default. If that is a terminal, it gets them as plain text. */
 export function jsonLogger(level: LogLevel, output: DestinationStream = standardError()): Logger {
   return pino(
     {
@@ -76,6 +77,7 @@ const FINISH_RETRY_MS = 10;
  */
 export class LogOutput {
   readonly #fd: number;
+  readonly #format: (line: string) => string;
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #lost = 0;
@@ -84,10 +86,11 @@ export class LogOutput {
   /** A pipe, a socket or a terminal must be non-blocking, or a reader that has stopped would stop the process. */
   constructor(fd: number) {
     this.#fd = fd;
+    this.#format = isatty(fd) ? plainLine : (line) => line;
   }
 
   write(line: string): void {
-    const bytes = Buffer.from(line);
+    const bytes = Buffer.from(this.#format(line));
     if (this.#waitingBytes + bytes.length > MAX_WAITING_BYTES) {
       this.#lost += 1;
       return;
@@ -121,7 +124,7 @@ export class LogOutput {
         const [first] = this.#waiting;
         if (first === undefined) {
           if (this.#lost === 0) return undefined;
-          this.#add(lossLine(this.#lost));
+          this.#add(Buffer.from(this.#format(lossLine(this.#lost))));
           this.#lost = 0;
           continue;
         }
@@ -136,10 +139,10 @@ export class LogOutput {
   }
 }
 
-function lossLine(lines: number): Buffer {
+function lossLine(lines: number): string {
   const time = new Date().toISOString();
   const msg = "Log lines were dropped: the reader was too slow, or the disk was full.";
-  return Buffer.from(`${JSON.stringify({ level: "warn", time, lines, msg })}\n`);
+  return `${JSON.stringify({ level: "warn", time, lines, msg })}\n`;
 }
 
 const STDERR = 2;
