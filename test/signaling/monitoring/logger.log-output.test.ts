@@ -105,3 +105,21 @@ for (const [name, open] of LOGS) {
     assert.deepEqual(await ended, [0, null]);
   });
 }
+
+test("a first run in a terminal begins with a plain line, and has no warning", async (t) => {
+  const flags = "--port 0 --max-connections 10 --manifest-store-bytes 0 --origin-map http://localhost/=docs";
+  const command = `exec "${process.execPath}" ${CLI} ${flags}`;
+  const terminal = spawn("script", ["-qec", command, "/dev/null"], { cwd: ROOT });
+  const ended = once(terminal, "close");
+  t.after(async () => {
+    terminal.stdin.end("\u0003"); // Ctrl-C
+    await ended;
+  });
+  let output = "";
+  terminal.stdout.on("data", (text: Buffer) => {
+    output += text;
+  });
+  await waitFor(() => output.includes("listens on"));
+  assert.match(output, /^[\d:]{8} Listening\. host=127\.0\.0\.1 port=\d+\r\n/);
+  assert.doesNotMatch(output, /\{|Warning/);
+});

@@ -126,7 +126,7 @@ test("a client that has the current manifest gets a 304 with the signature", asy
 });
 
 test("a manifest is signed with the key that the server names, and only its very bytes are", async (t) => {
-  const { ask, warnings } = await stage(t, { files: FILES });
+  const { ask } = await stage(t, { files: FILES });
   const answer = await ask(["/a.txt"]);
   const { body } = await ask([], { path: "/manifest-key" });
   const { x, kid, kty, crv } = JSON.parse(Buffer.from(body).toString());
@@ -135,7 +135,6 @@ test("a manifest is signed with the key that the server names, and only its very
   assert.equal(kid, thumbprint);
   assert.ok(isSigned(answer, x));
   assert.ok(!isSigned({ ...answer, body: Buffer.concat([answer.body, Buffer.from(" ")]) }, x));
-  assert.match(warnings.join("\n"), /temporary key/);
 });
 
 test("pages of allowed origins may read the responses, those of others get nothing", async (t) => {

@@ -106,11 +106,6 @@ export class ManifestService implements Service {
       manifestKeyFile === undefined
         ? ManifestSigner.withFreshKey()
         : await ManifestSigner.fromFile(manifestKeyFile);
-    if (manifestKeyFile === undefined)
-      parts.warn(
-        `Manifests are signed with a temporary key, ${signer.publicKey.x}: ` +
-          "set --manifest-key-file to use one key across restarts and processes.",
-      );
     return new ManifestService({ ...parts, mappings, signer, clock: parts.clock ?? nodeClock });
   }
 
