@@ -151,3 +151,15 @@ test("any page can read whether the server refuses its origin", async (t) => {
     );
   }
 });
+
+test("a browser gets a page at the signaling URL, but a handshake without Upgrade does not", async (t) => {
+  const server = await runningServer(t);
+  const accept = "text/html,*/*;q=0.8";
+  const page = await fetch(httpUrl(server, "/"), { headers: { accept } });
+  assert.equal(page.status, 200);
+  assert.match(page.headers.get("content-security-policy") ?? "", /^default-src 'none'/);
+  assert.match(await page.text(), /<h1>Rivulet signaling server/);
+  const handshake = await fetch(httpUrl(server, "/"), { headers: { accept, "sec-websocket-key": "a" } });
+  assert.equal(handshake.status, 426);
+  assert.equal((await fetch(httpUrl(server, "/announce"), { headers: { accept } })).status, 426);
+});

@@ -50,6 +50,7 @@ test("axe finds nothing in any view of the status page", async (t) => {
     await page.evaluate("document.querySelector('details')?.setAttribute('open', '')");
     found.push(...(await findings(page, view)));
   };
+  await check("landing", httpUrl(server, "/"), "a");
   await check("off", httpUrl(await runningServer(t), "/status"), "pre");
   await check("form", httpUrl(server, "/status"), "input");
   await check("empty", httpUrl(server, "/status#token=secret"), ".empty");

@@ -174,6 +174,18 @@ fullTest("under a path prefix the page works, and stores no token", async (t) =>
   assert.equal(await page.evaluate(() => sessionStorage.length + localStorage.length), 0);
 });
 
+test("the signaling URL leads a browser to the status page, also under a path prefix", async (t) => {
+  const server = await serve(t, { basePath: "/rivulet" });
+  for (const [path, base] of Object.entries({ "/": "", "/rivulet": "/rivulet", "/rivulet/?a": "/rivulet" })) {
+    const { page, console } = await visit(t, server, path);
+    assert.deepEqual(await texts(page, "code"), [server.url + base]);
+    assert.deepEqual(console, []);
+    await page.click("a");
+    await page.waitForSelector("input");
+    assert.equal(page.url(), httpUrl(server, `${base}/status`));
+  }
+});
+
 fullTest("without a token the page says how to set one", async (t) => {
   const { page } = await visit(t, await runningServer(t), "/status");
   await shows(page, "pre", /--metrics-token-file/);

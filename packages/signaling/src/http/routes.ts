@@ -97,14 +97,15 @@ export class Routes {
     const { address } = admission.arrivalOf(socket.remoteAddress, headers);
     const readBody = (maxBytes: number) => this.#bodies.read(incoming, address, maxBytes);
     const request = { method, path, query: rawQueryOf(url), headers, address, readBody };
+    const fromService = () => services.first((service) => service.respond?.(request));
     const protocol = protocolAt(path, options);
-    if (protocol) return unlessGet(request) ?? this.#upgradeRequired(request, protocol);
+    if (protocol) return unlessGet(request) ?? fromService() ?? this.#upgradeRequired(request, protocol);
     if (path === "/healthz") return unlessGet(request) ?? liveness(summary());
     if (path === "/readyz") return unlessGet(request) ?? readiness(stats(), admission.connections);
     // Proxies hide the metrics from the public by this path, so no other spelling of it is accepted.
     if (/^\/metrics(\?|$)/.test(url))
       return unlessGet(request) ?? operatorToken.refusal(request) ?? this.#scrape();
-    return services.first((service) => service.respond?.(request)) ?? NOT_FOUND;
+    return fromService() ?? NOT_FOUND;
   }
 
   /** Browsers hide why a WebSocket failed, so a page can find out here whether its origin is the cause. */

@@ -7,9 +7,12 @@ export interface PageFile {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** The built page, with a CSP that allows its own script, styles and JSON, and nothing else. */
 export async function readPageFile(): Promise<PageFile> {
-  const body = await readFile(new URL("status.html", DIST));
+  return pageFileOf(await readFile(new URL("status.html", DIST)));
+}
+
+/** A page with a CSP that allows its own script, styles and JSON, and nothing else. */
+export function pageFileOf(body: Buffer): PageFile {
   const [, style = "", script = ""] =
     /<style>(.*?)<\/style><script type="module">(.*?)<\/script>/s.exec(body.toString()) ?? [];
   const policy = [

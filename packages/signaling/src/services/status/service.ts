@@ -2,6 +2,7 @@ import type { ServiceContext } from "../../core.ts";
 import { unlessGet } from "../../http/routes.ts";
 import type { HttpRequest, HttpResponse } from "../../ports.ts";
 import type { Service } from "../../service.ts";
+import { asksForLandingPage, LANDING_PAGE } from "./landing-page.ts";
 import { type PageFile, readPageFile } from "./page-file.ts";
 import { selectionOf } from "./selection.ts";
 
@@ -12,7 +13,7 @@ const NO_TOKEN_SET: HttpResponse = {
 };
 const NO_SNIFFING = { "x-content-type-options": "nosniff" };
 
-/** `/status`, which is public and has no data, and `/status.json`, with what the other services provide. */
+/** `/` and `/status`, which are public and have no data, and `/status.json`, with what the other services provide. */
 export class StatusPage implements Service {
   readonly #context: ServiceContext;
   #file: PageFile | undefined;
@@ -22,6 +23,7 @@ export class StatusPage implements Service {
   }
 
   respond(request: HttpRequest): HttpResponse | Promise<HttpResponse> | undefined {
+    if (asksForLandingPage(request)) return pageResponse(LANDING_PAGE);
     if (request.path === "/status") return unlessGet(request) ?? this.#page();
     if (request.path !== "/status.json") return undefined;
     return unlessGet(request) ?? this.#context.operatorToken.refusal(request) ?? this.#json(request);
@@ -29,7 +31,7 @@ export class StatusPage implements Service {
 
   async #page(): Promise<HttpResponse> {
     this.#file ??= await readPageFile();
-    return { status: 200, body: this.#file.body, headers: { ...this.#file.headers, ...NO_SNIFFING } };
+    return pageResponse(this.#file);
   }
 
   async #json({ query }: HttpRequest): Promise<HttpResponse> {
@@ -41,4 +43,8 @@ export class StatusPage implements Service {
     const body = { ...(await services.api().status(selection)), ...services.merged((one) => one.status?.()) };
     return { status: 200, body, headers: NO_SNIFFING };
   }
+}
+
+function pageResponse({ body, headers }: PageFile): HttpResponse {
+  return { status: 200, body, headers: { ...headers, ...NO_SNIFFING } };
 }
