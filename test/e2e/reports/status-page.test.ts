@@ -118,6 +118,20 @@ test("the page's totals are the sum of the stats of a script tag's viewer and a 
   assert.deepEqual(console, []);
 });
 
+test("the page leaves out what is zero or empty, except for the offload and the stalls", async (t) => {
+  const server = await serve(t, { origins: [stage.origin.url], manifestAllowPrivate: true });
+  await report(server, "https://a.example", {});
+  const { page } = await visit(t, server, `/status#token=${TOKEN}`);
+  await shows(page, ".stat > *", /^Viewers now\|2\|2 visits$/);
+  assert.deepEqual(await texts(page, ".offload, .quality, .service, .titles"), []);
+  assert.deepEqual(await texts(page, ".sites thead th"), ["Site and policy", "Viewers", "Visits"]);
+
+  await report(server, "https://b.example", { originBytes: { alone: 500 }, quality: { playedMs: 100 } });
+  await page.reload();
+  await shows(page, ".stat .value", /^4\|0 %\|1.00 kB\|No stalls$/);
+  assert.doesNotMatch((await texts(page, "dd, td")).join("|"), /–|(^|\|)0(?!\s%)/);
+});
+
 test("hostile names stay text, in a narrow window too, and their rows filter the page", async (t) => {
   const server = await serve(t);
   const title = `<img src=x onerror=alert(1)></script>&site=x"'${"W".repeat(140)}`;

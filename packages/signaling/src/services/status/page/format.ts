@@ -35,6 +35,14 @@ export function percent(share: number | undefined): string {
   return `${share < 1 ? Math.min(99, rounded) : rounded}\u00a0%`;
 }
 
+export function stalledTime(share: number | undefined): string {
+  return share === 0 ? "No stalls" : percent(share);
+}
+
+export function unlessZero(value: number, format: (value: number) => string): string {
+  return value > 0 ? format(value) : NONE;
+}
+
 /** A share in percent, with its sign and without a unit. */
 export function signed(share: number): string {
   const size = Math.abs(100 * share);

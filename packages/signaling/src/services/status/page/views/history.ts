@@ -1,6 +1,6 @@
 import { Fragment, h } from "preact";
 import type { AudienceStatus } from "../../../../monitoring/status.ts";
-import { bytes, clockTime, count, percent } from "../format.ts";
+import { bytes, clockTime, count, NONE, percent, stalledTime, unlessZero } from "../format.ts";
 import { deliveredBytes, offload, stalledShare } from "../ratios.ts";
 import { Chart } from "./chart.ts";
 import { card, table, type View } from "./parts.ts";
@@ -11,10 +11,10 @@ export function historyView({ series, now }: AudienceStatus): View {
     key: String(step.at),
     head: clockTime(step.at),
     cells: [
-      count(step.peakViewers ?? step.viewers),
+      unlessZero(step.peakViewers ?? step.viewers, count),
       percent(offload(step)),
-      bytes(deliveredBytes(step)),
-      percent(stalledShare(step)),
+      unlessZero(deliveredBytes(step), bytes),
+      stalledTime(stalledShare(step)),
     ],
   }));
   const offloads = series.map((step) => offload(step) ?? null);
@@ -22,11 +22,19 @@ export function historyView({ series, now }: AudienceStatus): View {
   return h(
     Fragment,
     { key: "history" },
-    card(
-      "offload",
-      "Offload",
-      h(Chart, { ...common, name: "Offload", values: offloads, format: percent, colour: "--peers", max: 1 }),
-    ),
+    offloads.some((share) => share !== null) &&
+      card(
+        "offload",
+        "Offload",
+        h(Chart, {
+          ...common,
+          name: "Offload",
+          values: offloads,
+          format: percent,
+          colour: "--peers",
+          max: 1,
+        }),
+      ),
     card(
       "viewers",
       "Viewers",
@@ -39,7 +47,7 @@ export function historyView({ series, now }: AudienceStatus): View {
       table(
         "Chart data, newest first",
         ["Time", "Peak viewers", "Offload", "Delivered", "Stalled time"],
-        rows.reverse(),
+        rows.filter(({ cells }) => cells.some((cell) => cell !== NONE)).reverse(),
       ),
     ),
   );

@@ -1,6 +1,7 @@
 import { type ComponentChild, type ComponentChildren, h } from "preact";
 import type { Selection } from "../../../../monitoring/status.ts";
 import { queryFor } from "../../selection.ts";
+import { NONE } from "../format.ts";
 import type { Actions } from "../state.ts";
 
 export type View = ComponentChild;
@@ -41,16 +42,21 @@ export interface TableRow {
   readonly cells: readonly ComponentChildren[];
 }
 
-/** On a phone each row becomes a block, whose cells show their column's name. */
+/** A column with nothing but `NONE` is left out. On a phone each row becomes a block, whose cells show their column's name. */
 export function table(label: string, columns: readonly string[], rows: readonly TableRow[]): View {
+  const isShown = columns.map((_, at) => at === 0 || rows.some(({ cells }) => cells[at - 1] !== NONE));
+  const cellView = (cell: ComponentChildren, column: number) =>
+    isShown[column] && h("td", { "data-column": columns[column] }, cell !== NONE && cell);
   const rowView = ({ key, head, cells }: TableRow) =>
     h(
       "tr",
       { key },
       h("th", { scope: "row" }, head),
-      cells.map((cell, at) => h("td", { "data-column": columns[at + 1] }, cell)),
+      cells.map((cell, at) => cellView(cell, at + 1)),
     );
-  const heads = columns.map((column) => h("th", { scope: "col" }, column));
+  const heads = columns.map(
+    (column, at) => isShown[at] && h("th", { scope: "col", "data-column": column }, column),
+  );
   return h(
     "table",
     { "aria-label": label },
@@ -65,12 +71,12 @@ export function bar(share: number | undefined, source: "peers" | "origin"): View
   return h("span", { class: `bar ${source}`, "aria-hidden": "true" }, h("span", { style }));
 }
 
-export function stat(name: string, value: string, detail: string): View {
+export function stat(name: string, value: string, detail: string | false): View {
   return h(
     "div",
     { class: "stat" },
     h("dt", null, name),
     h("dd", { class: "value" }, value),
-    h("dd", { class: "detail" }, detail),
+    detail && h("dd", { class: "detail" }, detail),
   );
 }

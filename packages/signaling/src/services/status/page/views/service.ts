@@ -4,6 +4,7 @@ import { bytes, counted } from "../format.ts";
 import { card, type View } from "./parts.ts";
 
 export function serviceView({ fetchedBytes, savedBytes, problems }: ServiceStatus): View {
+  if (fetchedBytes === 0 && problems.length === 0) return undefined;
   const rows = problems.map(({ message, count }) =>
     h(
       "li",
@@ -20,14 +21,14 @@ export function serviceView({ fetchedBytes, savedBytes, problems }: ServiceStatu
   return card(
     "service",
     "Manifest service",
-    h(
-      "p",
-      null,
-      `Since it started, this server process has downloaded ${bytes(fetchedBytes)} from origins to hash segments, `,
-      `and viewers have loaded at least ${bytes(savedBytes)} of such segments without the origin.`,
-    ),
-    rows.length > 0
-      ? [h("h3", null, "Not shared in the last hour"), h("ul", null, rows)]
-      : h("p", { class: "muted" }, "No problems in the last hour."),
+    fetchedBytes > 0 &&
+      h(
+        "p",
+        null,
+        `Since it started, this server process has downloaded ${bytes(fetchedBytes)} from origins to hash segments.`,
+        savedBytes > 0 &&
+          ` Viewers have loaded at least ${bytes(savedBytes)} of such segments without the origin.`,
+      ),
+    rows.length > 0 && [h("h3", null, "Not shared in the last hour"), h("ul", null, rows)],
   );
 }

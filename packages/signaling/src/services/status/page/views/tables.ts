@@ -1,7 +1,7 @@
 import type { SitePolicy } from "@rivulet/sdk/protocol";
 import { h } from "preact";
 import type { AudienceStatus, Totals } from "../../../../monitoring/status.ts";
-import { bytes, count, counted, duration, percent } from "../format.ts";
+import { bytes, count, counted, duration, NONE, percent, stalledTime, unlessZero } from "../format.ts";
 import { deliveredBytes, offload, stalledShare, sum } from "../ratios.ts";
 import type { Actions } from "../state.ts";
 import {
@@ -30,15 +30,19 @@ export function sitesView({ sites, selection }: AudienceStatus, actions: Actions
 }
 
 export function titlesView({ titles, selection }: AudienceStatus, actions: Actions): View {
-  const rows = titles.map(({ name: title, site, totals }) => {
-    const isCurrent = site === selection.site && title === selection.title;
-    const link = { to: { period: selection.period, site, title }, actions, isCurrent };
-    const head = [
-      selectionLink(link, nameView(title, OTHER_TITLES)),
-      selection.site === undefined && h("small", null, nameView(site, OTHER_SITES)),
-    ];
-    return { key: JSON.stringify([site, title]), head, cells: cellsOf(totals) };
-  });
+  // Without a name, the rows would only repeat those of the sites.
+  if (titles.every(({ name }) => name === "")) return undefined;
+  const rows = titles
+    .filter(({ totals }) => hasValues(totals))
+    .map(({ name: title, site, totals }) => {
+      const isCurrent = site === selection.site && title === selection.title;
+      const link = { to: { period: selection.period, site, title }, actions, isCurrent };
+      const head = [
+        selectionLink(link, nameView(title, OTHER_TITLES)),
+        selection.site === undefined && h("small", null, nameView(site, OTHER_SITES)),
+      ];
+      return { key: JSON.stringify([site, title]), head, cells: cellsOf(totals) };
+    });
   return rowsCard("Titles", "Title", rows);
 }
 
@@ -59,15 +63,21 @@ function rowsCard(heading: string, firstColumn: string, rows: readonly TableRow[
   );
 }
 
+function hasValues(totals: Totals): boolean {
+  return cellsOf(totals).some((cell) => cell !== NONE);
+}
+
 function cellsOf(totals: Totals): TableRow["cells"] {
   const share = offload(totals);
   return [
-    count(totals.viewers),
-    count(sum(totals.visits)),
-    bytes(deliveredBytes(totals)),
-    h("span", { class: "share" }, bar(share, "peers"), h("span", null, percent(share))),
+    unlessZero(totals.viewers, count),
+    unlessZero(sum(totals.visits), count),
+    unlessZero(deliveredBytes(totals), bytes),
+    share === undefined
+      ? NONE
+      : h("span", { class: "share" }, bar(share, "peers"), h("span", null, percent(share))),
     duration(totals.startMs?.p50),
-    percent(stalledShare(totals)),
+    stalledTime(stalledShare(totals)),
   ];
 }
 

@@ -1,50 +1,56 @@
 import { h } from "preact";
 import type { Percentiles, Totals } from "../../../../monitoring/status.ts";
-import { bitrate, bytes, count, counted, duration, percent } from "../format.ts";
+import { bitrate, bytes, count, counted, duration, percent, stalledTime } from "../format.ts";
 import { connectionSuccess, offload, stalledShare, sum } from "../ratios.ts";
 import { card, stat, type View } from "./parts.ts";
 
+/** Amounts of zero are left out. A share of 0 % is a finding, and stays. */
 export function totalsView(totals: Totals): View {
-  const { viewers, peerBytes, storeBytes, uploadedBytes, wastedBytes, dials } = totals;
+  const { viewers, peerBytes, storeBytes, uploadedBytes, dials } = totals;
   const visits = sum(totals.visits);
-  const uploads = [
-    visits > 0 && `${bytes(uploadedBytes / visits)} per visit`,
-    wastedBytes > 0 && `${bytes(wastedBytes)} wasted`,
-  ];
+  const originBytes = sum(totals.originBytes);
+  const share = offload(totals);
   const connected = `${count(Math.min(dials, totals.dialsOpened))} of ${count(dials)} opened`;
   return h(
     "dl",
     { class: "card totals", key: "totals" },
-    stat("Viewers now", count(viewers), counted(visits, "visit")),
-    stat("Offload", percent(offload(totals)), `${bytes(peerBytes)} from peers`),
-    stat("From the origin", bytes(sum(totals.originBytes)), `${bytes(storeBytes)} from local cache`),
-    stat("Uploaded by visitors", bytes(uploadedBytes), uploads.filter(Boolean).join(", ")),
-    stat("Connection success", percent(connectionSuccess(totals)), dials > 0 ? connected : "No attempts"),
+    viewers > 0
+      ? stat("Viewers now", count(viewers), visits > 0 && counted(visits, "visit"))
+      : visits > 0 && stat("Visits", count(visits), "No viewers now"),
+    share !== undefined && stat("Offload", percent(share), peerBytes > 0 && `${bytes(peerBytes)} from peers`),
+    originBytes > 0
+      ? stat("From the origin", bytes(originBytes), storeBytes > 0 && `${bytes(storeBytes)} from local cache`)
+      : storeBytes > 0 && stat("From local cache", bytes(storeBytes), false),
+    uploadedBytes > 0 &&
+      stat(
+        "Uploaded by visitors",
+        bytes(uploadedBytes),
+        visits > 0 && `${bytes(uploadedBytes / visits)} per visit`,
+      ),
+    dials > 0 && stat("Connection success", percent(connectionSuccess(totals)), connected),
   );
 }
 
 export function qualityView(totals: Totals): View {
-  const { playedMs, stalls, startMs, lcpMs } = totals;
-  const ifPlayed = (text: string) => (playedMs > 0 ? text : "No video played");
-  return card(
-    "quality",
-    "Playback and page quality",
-    h(
-      "dl",
-      null,
-      percentilesStat("Start time", startMs, "No video started"),
-      stat(
-        "Stalled time",
-        percent(stalledShare(totals)),
-        ifPlayed(`${counted(stalls, "stall")} in ${duration(playedMs)}`),
-      ),
-      stat("Bit rate", bitrate(totals.bitrate), ifPlayed("Mean over the time played")),
-      percentilesStat("Largest Contentful Paint", lcpMs, "Not reported"),
-    ),
-  );
+  const { startMs, lcpMs } = totals;
+  const stats = [
+    startMs && percentilesStat("Start time", startMs),
+    stallsStat(totals),
+    totals.bitrate && stat("Bit rate", bitrate(totals.bitrate), "Mean over the time played"),
+    lcpMs && percentilesStat("Largest Contentful Paint", lcpMs),
+  ].filter(Boolean);
+  return stats.length > 0 && card("quality", "Playback and page quality", h("dl", null, stats));
 }
 
-function percentilesStat(name: string, values: Percentiles | undefined, ifNone: string): View {
-  const detail = values && `Median; p75\u00a0${duration(values.p75)}, p95\u00a0${duration(values.p95)}`;
-  return stat(name, duration(values?.p50), detail ?? ifNone);
+function stallsStat(totals: Totals): View {
+  const { playedMs, stalls } = totals;
+  const share = stalledShare(totals);
+  if (share === undefined) return undefined;
+  const detail =
+    stalls > 0 ? `${counted(stalls, "stall")} in ${duration(playedMs)}` : `${duration(playedMs)} played`;
+  return stat("Stalled time", stalledTime(share), playedMs > 0 && detail);
+}
+
+function percentilesStat(name: string, { p50, p75, p95 }: Percentiles): View {
+  return stat(name, duration(p50), `Median; p75\u00a0${duration(p75)}, p95\u00a0${duration(p95)}`);
 }

@@ -1,6 +1,6 @@
 import { h } from "preact";
 import type { AudienceStatus, ComparedMetric, Interval, Verdict } from "../../../../monitoring/status.ts";
-import { bitrate, count, duration, NONE, percent, signed } from "../format.ts";
+import { bitrate, count, duration, NONE, signed, stalledTime } from "../format.ts";
 import { headlineOf, type Tone } from "../headline.ts";
 import { table, type View } from "./parts.ts";
 
@@ -11,7 +11,7 @@ interface MetricWords {
 }
 
 const METRICS: Readonly<Record<ComparedMetric["name"], MetricWords>> = {
-  stalls: { name: "Stalled time", format: percent, unit: "points" },
+  stalls: { name: "Stalled time", format: stalledTime, unit: "points" },
   start: { name: "Start time", format: duration, unit: "%" },
   bitrate: { name: "Bit rate", format: bitrate, unit: "%" },
   lcp: { name: "LCP", format: duration, unit: "%" },
