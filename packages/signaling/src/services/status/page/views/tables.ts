@@ -33,7 +33,7 @@ export function titlesView({ titles, selection }: AudienceStatus, actions: Actio
   // Without a name, the rows would only repeat those of the sites.
   if (titles.every(({ name }) => name === "")) return undefined;
   const rows = titles
-    .filter(({ totals }) => hasValues(totals))
+    .filter(({ name, totals }) => name !== "" || hasAudience(totals))
     .map(({ name: title, site, totals }) => {
       const isCurrent = site === selection.site && title === selection.title;
       const link = { to: { period: selection.period, site, title }, actions, isCurrent };
@@ -63,8 +63,9 @@ function rowsCard(heading: string, firstColumn: string, rows: readonly TableRow[
   );
 }
 
-function hasValues(totals: Totals): boolean {
-  return cellsOf(totals).some((cell) => cell !== NONE);
+/** Without one, a row has only scraps of visits that count for another title. */
+function hasAudience({ viewers, visits }: Totals): boolean {
+  return viewers + sum(visits) > 0;
 }
 
 function cellsOf(totals: Totals): TableRow["cells"] {
