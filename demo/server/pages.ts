@@ -7,6 +7,8 @@ export interface PageFacts {
   readonly statusUrl: string;
   /** The folder of the video page's playlist. */
   readonly videoUrl: string;
+  /** The same for the live page. */
+  readonly liveUrl: string;
   /** Of the gallery, seconds. */
   readonly patience: number | undefined;
   readonly originMbit: number;
@@ -44,6 +46,7 @@ function valuesOf({
   signalUrl,
   statusUrl,
   videoUrl,
+  liveUrl,
   patience,
   originMbit,
   clock,
@@ -53,6 +56,7 @@ function valuesOf({
     signal: signalUrl,
     status: statusUrl,
     video: videoUrl,
+    live: liveUrl,
     ...(patience !== undefined && {
       "patience-ms": String(patience * 1000),
       "patience-note": `Requests wait up to ${patience}\u00a0s for peers.`,

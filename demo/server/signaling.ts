@@ -1,8 +1,8 @@
-import { generateKeyPairSync } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startSignalingServer } from "@rivulet/signaling";
+import { openOneSiteProxy } from "./one-site-proxy.ts";
 
 export interface DemoSignaling {
   readonly url: string;
@@ -30,23 +30,23 @@ export async function startDemoSignaling(port: number, originMap: string): Promi
   try {
     const policyFile = join(folder, "policy.json");
     await writeFile(policyFile, POLICY);
-    const manifestKeyFile = join(folder, "manifest-key.pem");
-    const { privateKey } = generateKeyPairSync("ed25519");
-    await writeFile(manifestKeyFile, privateKey.export({ format: "pem", type: "pkcs8" }));
     const server = await startSignalingServer({
-      port,
+      port: 0,
       logLevel: "warn",
       metricsToken: TOKEN,
       reportMs: REPORT_MS,
       policyFile,
       originMap: [originMap],
-      manifestKeyFile,
+    });
+    const proxy = await openOneSiteProxy(port, server.port).catch(async (error: unknown) => {
+      await server.close();
+      throw error;
     });
     return {
-      url: server.url,
-      statusUrl: `${server.url.replace("ws:", "http:")}/status#token=${TOKEN}`,
+      url: proxy.url,
+      statusUrl: `${proxy.url.replace("ws:", "http:")}/status#token=${TOKEN}`,
       policyFile,
-      close: () => server.close().finally(removeFolder),
+      close: () => server.close().finally(proxy.close).finally(removeFolder),
     };
   } catch (error) {
     await removeFolder();

@@ -100,13 +100,14 @@ export async function startSite({
     closers.push(() => origin.close());
     // Each viewer has a host name of its own, so the video is on the address, as on a CDN.
     const videoUrl = origin.url + folders.video;
+    const liveUrl = origin.url + folders.live;
     const originMap = `${videoUrl}=${relative("", join(publicDir, folders.video))}`;
     const signaling = await onPortOrFree(DEFAULT_SIGNAL_PORT, (at) => startDemoSignaling(at, originMap));
     closers.push(() => signaling.close());
     const { url: signalUrl, statusUrl, policyFile } = signaling;
     showPages = async () => {
       const clock = channel?.clock ?? OFF_AIR;
-      const facts = { signalUrl, statusUrl, videoUrl, patience, originMbit, clock };
+      const facts = { signalUrl, statusUrl, videoUrl, liveUrl, patience, originMbit, clock };
       const pages = await renderPages(publicDir, facts);
       for (const [path, bytes] of pages) origin.files.set(path, bytes);
     };
