@@ -140,3 +140,35 @@ test("the signal of a request from fetchSetup ends the load as a network error",
   assert.deepEqual([errors, source.open, request.signal.aborted], [[0], 0, true]);
   await end();
 });
+
+test("a segment that a subclass of hls.js's loader gets through Rivulet does not count as bypassed", async (t) => {
+  withGlobals(t, BROWSER);
+  const loader = class extends Hls.DefaultConfig.loader {};
+  const { source, end } = load((xhr, url) => xhr.open("GET", `${url}?a`), {}, { loader });
+  await settled();
+  await source.last.respond(Uint8Array.of(1));
+  assert.deepEqual(await end(), { through: [`${URL}?a`], sent: [] });
+  assert.deepEqual(source.bypassedBytes, []);
+});
+
+test("a subclass sends a request for text itself, and one with a header of the page", async (t) => {
+  withGlobals(t, BROWSER);
+  const loader = class extends Hls.DefaultConfig.loader {};
+  for (const context of [{ responseType: "text" }, { headers: { Authorization: "visitor-1" } }])
+    assert.deepEqual(await load(() => undefined, context, { loader }).end(), { through: [], sent: [URL] });
+});
+
+test("a subclass that replaces the sending keeps its requests, and the console names the fix once", async (t) => {
+  withGlobals(t, BROWSER);
+  const said = t.mock.method(console, "info", () => undefined);
+  class Sender extends Hls.DefaultConfig.loader {
+    openAndSendXhr(): void {
+      FakeXhr.sent.push("own");
+    }
+  }
+  for (const loader of [Sender, class extends Sender {}])
+    for (let count = 0; count < 5; count++)
+      assert.deepEqual(await load(() => undefined, {}, { loader }).end(), { through: [], sent: ["own"] });
+  assert.equal(said.mock.callCount(), 1);
+  assert.match(String(said.mock.calls[0]?.arguments[0]), /sends its own requests.*Extend Hls/);
+});

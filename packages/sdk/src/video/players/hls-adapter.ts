@@ -10,7 +10,7 @@ import type { HlsLoadOptions, HlsSegmentLoad } from "./hls-loader.ts";
 import { onLoadingStopped } from "./hls-pauses.ts";
 import { measureHls } from "./hls-quality.ts";
 import { plainChanges, type RequestChanges, sharedLoad, streamOf } from "./hls-request.ts";
-import { isSupported, leftToPlayer } from "./segment-request.ts";
+import { isSupported } from "./segment-request.ts";
 
 /** The hls.js settings that Rivulet sets. */
 export interface RivuletHlsConfig {
@@ -34,7 +34,7 @@ export function hlsConfig(current: CurrentSource): RivuletHlsConfig {
     if (fLoader && !isSupported("hls.js", version)) {
       if (fLoader === FragmentLoader) delete player.config.fLoader;
     } else if (fLoader && !(fLoader.prototype instanceof HlsLoader))
-      player.config.fLoader = throughRivulet(fLoader, source, player);
+      player.config.fLoader = throughRivulet(fLoader, { source, player });
     measureHls(player, source);
     // hls.js weighs its samples by their duration, so a slow start from the origin would outweigh fast peers for minutes.
     player.on("hlsFragLoaded" as Events.FRAG_LOADED, () => {
@@ -99,6 +99,8 @@ class HlsLoader implements FragmentLoader {
   /** The page's `xhrSetup`, if the player's loader calls it. What it does to the request decides who loads it. */
   readonly #xhrSetup: XhrSetup | undefined;
   readonly #playersLoader: FragmentLoader;
+  /** Rivulet has replaced the request of the page's `loader`, and counts its bytes itself. */
+  #isShared = false;
   #load: HlsSegmentLoad | undefined;
   /** Undefined before the load, and after its end was requested. */
   #arguments: LoadArguments | undefined;
@@ -109,7 +111,13 @@ class HlsLoader implements FragmentLoader {
     this.#source = source;
     this.#player = player;
     this.#xhrSetup = sendsXhr(config) ? config.xhrSetup : undefined;
-    const PlayersLoader = config.loader as new (config: HlsConfig) => FragmentLoader;
+    const loader = config.loader as new (config: HlsConfig) => FragmentLoader;
+    const onShared = (isShared: boolean): void => {
+      this.#isShared = isShared;
+    };
+    const PlayersLoader = hasCustomLoader(config)
+      ? throughRivulet(loader, { source, player: player(), onShared })
+      : loader;
     this.#playersLoader = new PlayersLoader(
       this.#xhrSetup ? { ...config, xhrSetup: this.#watched(this.#xhrSetup) } : config,
     );
@@ -128,7 +136,7 @@ class HlsLoader implements FragmentLoader {
     this.#arguments = given;
     const { progressive, fetchSetup } = this.#config;
     if (progressive && fetchSetup && !sendsXhr(this.#config)) void this.#loadAfter(fetchSetup, given);
-    else if (this.#xhrSetup) this.#loadPlainly(...given);
+    else if (this.#xhrSetup || hasCustomLoader(this.#config)) this.#loadPlainly(...given);
     else this.#loadShared(() => this.#loadPlainly(...given));
   }
 
@@ -157,7 +165,8 @@ class HlsLoader implements FragmentLoader {
   #loadPlainly(...[context, config, callbacks]: LoadArguments): void {
     const onSuccess: typeof callbacks.onSuccess = (response, stats, ...rest) => {
       // Before hls.js transfers the data to its worker. A progressive load has passed it on already.
-      this.#source.bypassed((response.data as ArrayBuffer | undefined)?.byteLength || stats.loaded);
+      if (!this.#isShared)
+        this.#source.bypassed((response.data as ArrayBuffer | undefined)?.byteLength || stats.loaded);
       callbacks.onSuccess(response, stats, ...rest);
     };
     this.#loadOwn(context, config, { ...callbacks, onSuccess });
@@ -215,10 +224,7 @@ class HlsLoader implements FragmentLoader {
       stats,
       isProgressive,
     };
-    const shared =
-      isXhr || isProgressive
-        ? sharedLoad(load, this.#player(), changes)
-        : leftToPlayer("has a custom loader");
+    const shared = sharedLoad(load, this.#player(), changes);
     if (shared) this.#load = shared;
     else takeOver();
   }
@@ -228,6 +234,11 @@ class HlsLoader implements FragmentLoader {
  * True when hls.js's own loader sends an XMLHttpRequest. With `progressive` hls.js uses another loader, and a custom
  * loader may do anything, even if it extends hls.js's.
  */
-function sendsXhr({ loader }: HlsConfig): boolean {
-  return Object.hasOwn(loader.prototype, "openAndSendXhr");
+function sendsXhr({ loader: { prototype } }: HlsConfig): boolean {
+  return "openAndSendXhr" in prototype && !Object.getPrototypeOf(prototype).openAndSendXhr;
+}
+
+/** hls.js turns `progressive` off for a custom loader. */
+function hasCustomLoader(config: HlsConfig): boolean {
+  return !config.progressive && !sendsXhr(config);
 }

@@ -8,38 +8,59 @@ import { leftToPlayer } from "./segment-request.ts";
 type FragmentLoader = NonNullable<HlsConfig["fLoader"]>;
 
 /** hls.js's own loader, once its `load` was called. */
-type XhrLoader = Pick<HlsLoadOptions, "context" | "config" | "callbacks" | "stats">;
+interface XhrLoader extends Pick<HlsLoadOptions, "context" | "config" | "callbacks" | "stats"> {
+  readonly loader: XMLHttpRequest | null;
+}
+
+interface CustomLoaderOptions {
+  readonly source: GuardedSource;
+  readonly player: Hls | undefined;
+  /** True when Rivulet begins to load a segment, and false when it hands that back. */
+  readonly onShared?: (isShared: boolean) => void;
+}
 
 /** A loader that replaces one of these needs the real request. */
 const OWN_METHODS = ["openAndSendXhr", "readystatechange"];
 /** After this many segments without a request of hls.js's loader, none will come. */
 const MAX_UNSEEN = 3;
+/** How many of those each loader has left. Infinite after one such request. */
+const UNSEEN_LEFT = new WeakMap<FragmentLoader, number>();
 
 /**
- * A page's own `fLoader` mostly extends or wraps hls.js's loader, to change URLs or responses. Rivulet takes the place of
- * that loader's request, so the page's code runs before and after it as usual.
+ * A page's own `loader` or `fLoader` mostly extends or wraps hls.js's loader, to change URLs or responses. Rivulet takes
+ * the place of that loader's request, so the page's code runs before and after it as usual.
  */
-export function throughRivulet(Custom: FragmentLoader, source: GuardedSource, player: Hls): FragmentLoader {
-  let unseen = 0;
+export function throughRivulet(
+  Custom: FragmentLoader,
+  { source, player, onShared }: CustomLoaderOptions,
+): FragmentLoader {
   return new Proxy(Custom, {
     construct(target, [given]: [HlsConfig], subclass) {
-      if (unseen++ === MAX_UNSEEN) leftToPlayer("has an fLoader that sends its own requests");
-      // hls.js 1.5 does not pass its loader as `this`.
+      const left = UNSEEN_LEFT.get(Custom) ?? MAX_UNSEEN;
+      // At the start, hls.js creates several loaders before the first one makes its request.
+      if (!player || player.media?.readyState) UNSEEN_LEFT.set(Custom, left - 1);
+      if (left === 0)
+        leftToPlayer(
+          "has a loader or fLoader that sends its own requests",
+          " Extend Hls.DefaultConfig.loader, and only wrap its load().",
+        );
       async function xhrSetup(
         this: XhrLoader | undefined,
         ...args: Parameters<NonNullable<HlsConfig["xhrSetup"]>>
       ) {
         const [xhr] = args;
-        const inner: XhrLoader = this ?? loader;
         const changes = await plainChanges(xhr, () => given.xhrSetup?.apply(this as never, args));
-        const isPlain = OWN_METHODS.every(
-          (name) => Reflect.get(inner, name) === given.loader.prototype[name],
+        // Older versions of hls.js do not pass their loader as `this`.
+        const inner: XhrLoader | undefined = [this, loader, ...Object.values(loader)].find(
+          (one) => one?.loader === xhr,
         );
+        // The page's loader may also request something else, such as a token.
+        if (inner?.context?.responseType !== "arraybuffer" || !isPlain(inner)) return;
+        UNSEEN_LEFT.set(Custom, Number.POSITIVE_INFINITY);
         const { context, config, callbacks, stats } = inner;
-        if (!changes || !isPlain || !callbacks || stats.aborted) return;
-        unseen = 0;
-        // hls.js sends the request when this settles.
-        return new Promise<void>((takeOver) => {
+        if (!changes || stats.aborted) return;
+        onShared?.(true);
+        await new Promise<void>((takeOver) => {
           const load = sharedLoad(
             { source, context, config, callbacks, stats, isProgressive: false, xhr, takeOver },
             player,
@@ -52,9 +73,18 @@ export function throughRivulet(Custom: FragmentLoader, source: GuardedSource, pl
             abort.call(xhr);
           };
         });
+        // hls.js sends the request now.
+        onShared?.(false);
       }
       const loader = Reflect.construct(target, [{ ...given, xhrSetup }], subclass);
       return loader;
     },
   });
+}
+
+/** Compares along the prototype chain, because the page may have replaced `Hls.DefaultConfig.loader` too. */
+function isPlain(loader: object): boolean {
+  const parent = Object.getPrototypeOf(loader);
+  const isInherited = OWN_METHODS.every((name) => Reflect.get(loader, name) === parent[name]);
+  return !parent.openAndSendXhr || (isInherited && isPlain(parent));
 }
