@@ -252,3 +252,25 @@ test("a reset and a detach end the prefetching of the stream that played", () =>
   events.emit("streamTeardownComplete");
   assert.deepEqual(source.paused, [playlist, playlist]);
 });
+
+/** As `attached`, with a player that has events. */
+function attachedWithEvents() {
+  const events = new EventEmitter();
+  const player = Object.assign(new FakeDashPlayer(), { on: events.on.bind(events) });
+  const source = new FakeSource();
+  rivuletDash(player, source);
+  return { player, source, events, loader: player.loader() };
+}
+
+test("preloaded segments are due as if playback began now, for each new source", () => {
+  const { player, source, events, loader } = attachedWithEvents();
+  player.media = undefined;
+  const due = (startTime: number) => {
+    const { request, response } = new Attempt(URL, {}, fragmentOf({ startTime, duration: 2 }));
+    loader.load(request, response);
+    return source.last.init.playback?.dueInMs;
+  };
+  assert.deepEqual([10, 12, 14, 16].map(due), [0, 0, 2000, 4000]);
+  events.emit("streamTeardownComplete");
+  assert.deepEqual([60, 62, 64].map(due), [0, 0, 2000]);
+});

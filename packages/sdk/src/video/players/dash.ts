@@ -1,5 +1,6 @@
 import { attempt } from "../../base/attempt.ts";
 import { RivuletError } from "../../base/errors.ts";
+import { second } from "../../base/time.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
 import type { DashFragmentLoaded, DashPlayer, DashRequest, DashXhrLoader } from "./dash-api.ts";
 import { DashSegmentLoad } from "./dash-loader.ts";
@@ -42,6 +43,8 @@ class DashExtension {
   #attached: { readonly source: GuardedSource } | undefined;
   /** That of the latest segment. A player that was reset has forgotten it. */
   #playlist: string | undefined;
+  /** Where the first segment that `preload()` requested ends, s. Playback will start before that. */
+  #preloadedFrom: number | undefined;
 
   constructor(player: DashPlayer) {
     this.#player = player;
@@ -68,16 +71,19 @@ class DashExtension {
     };
     this.#player.on?.("fragmentLoadingCompleted", countBypassed);
     // After `reset`, `destroy` and the next `attachSource`.
-    const pausePrefetch = () => source.pausePrefetch(this.#playlist);
-    this.#player.on?.("streamTeardownComplete", pausePrefetch);
+    const onTeardown = () => {
+      this.#preloadedFrom = undefined;
+      source.pausePrefetch(this.#playlist);
+    };
+    this.#player.on?.("streamTeardownComplete", onTeardown);
     const stopMeasuring = measureDash(this.#player, source);
     return () => {
       if (this.#attached !== attached) return;
       this.#attached = undefined;
       stopMeasuring();
       this.#player.off?.("fragmentLoadingCompleted", countBypassed);
-      this.#player.off?.("streamTeardownComplete", pausePrefetch);
-      pausePrefetch();
+      this.#player.off?.("streamTeardownComplete", onTeardown);
+      onTeardown();
       for (const [load, loadPlainly] of [...this.#loads]) {
         load.drop();
         loadPlainly();
@@ -149,7 +155,7 @@ class DashExtension {
       headers: new Headers(Object.entries(headers).filter(([, value]) => value)),
       withCredentials: credentials === "include",
       authHeaders,
-      dueMs: dashDueInMs(this.#player, request),
+      dueMs: this.#dueInMs(request),
       timeoutsMs: [timeout],
       stallTimeoutMs: this.#player.getSettings?.().streaming?.fragmentRequestProgressTimeout,
       stream: {
@@ -159,6 +165,24 @@ class DashExtension {
         ...attempt(() => targetOf(this.#player, request)),
       },
     });
+  }
+
+  /** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */
+  #dueInMs({ customData: { request: segment } }: DashRequest): number {
+    if (!segment || Number.isNaN(segment.startTime)) return 0;
+    const { startTime, duration, mediaType } = segment;
+    const media = attempt(() => this.#player.getVideoElement());
+    if (!media) {
+      // One subtitle file may span the whole video.
+      if (mediaType === "text") return 0;
+      // The page may attach an element and play at any moment.
+      this.#preloadedFrom ??= startTime + (duration || 0);
+      return Math.max(0, startTime - this.#preloadedFrom) * second;
+    }
+    const aheadSeconds =
+      mediaType === null ? 0 : (attempt(() => this.#player.getBufferLength(mediaType)) ?? 0);
+    const start = media.currentTime;
+    return dueInMs(media, startTime, aheadSeconds > 0 ? [{ start, end: start + aheadSeconds }] : undefined);
   }
 }
 
@@ -202,20 +226,4 @@ function targetOf(player: DashPlayer, { customData: { request } }: DashRequest):
     window: player.getDvrWindow?.().size ?? 0,
   };
   return bufferTarget(media, { duration, goal, live });
-}
-
-/** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */
-function dashDueInMs(player: DashPlayer, { customData }: DashRequest): number {
-  const segment = customData.request;
-  if (!segment || Number.isNaN(segment.startTime)) return 0;
-  try {
-    const media = player.getVideoElement();
-    const aheadSeconds = segment.mediaType === null ? Number.NaN : player.getBufferLength(segment.mediaType);
-    const start = media.currentTime;
-    const buffered = aheadSeconds > 0 ? [{ start, end: start + aheadSeconds }] : undefined;
-    return dueInMs(media, segment.startTime, buffered);
-  } catch {
-    // No element is attached yet, so the segment is needed for the start.
-    return 0;
-  }
 }

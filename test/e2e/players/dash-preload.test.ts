@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { holdResponses } from "../../support/hold-responses.ts";
+import { packageVideo } from "../../support/packagers.ts";
+import { waitForStats } from "../../support/pages/visit.ts";
+import { runningServer } from "../../support/signaling/running-server.ts";
+import { startTestOrigin } from "../../support/test-origin.ts";
+import { complaints, openCdnStage } from "./support/cdn-stage.ts";
+import { MODULES } from "./support/own-settings-stage.ts";
+
+test("dash.js preloads from another viewer before it has an element", async (t) => {
+  const folder = await packageVideo(t, "ffmpeg's $Number$ with a duration", 3);
+  const cdn = await startTestOrigin({ mounts: { "/video/": folder } });
+  t.after(() => cdn.close());
+  const server = await runningServer(t, { originMap: [`${cdn.url}/video/=${folder}`] });
+  const mounts = { "/dashjs/": fileURLToPath(new URL("dashjs/", MODULES)) };
+  const stage = await openCdnStage(t, { mounts, files: {}, playlists: {} });
+  const page = `<script src="/dashjs/dist/modern/umd/dash.all.min.js"></script>
+<script src="/rivulet.js" data-signal="${server.url}"></script>
+<script type="module">
+  import { rivuletDash } from "/dash.js";
+  const player = dashjs.MediaPlayer().create();
+  rivuletDash(player, Rivulet.current);
+  player.updateSettings({ streaming: { cacheInitSegments: true } });
+  player.initialize(null, "${cdn.url}/video/a.mpd", false);
+  player.preload();
+</script>`;
+
+  const first = await stage.visit(page);
+  await waitForStats(first, ({ originBytes, storeBytes }) => originBytes + storeBytes > 1_800_000);
+  // Or a slow machine would load all of it before it has a peer.
+  const release = holdResponses(cdn, "/video/chunk-stream0-00004.m4s");
+  const second = await stage.visit(page);
+  await waitForStats(second, ({ peers }) => peers.length > 0).finally(release);
+  await waitForStats(second, ({ peerBytes }) => peerBytes > 400_000);
+  assert.deepEqual(complaints(first, second), []);
+});
