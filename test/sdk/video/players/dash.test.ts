@@ -274,3 +274,17 @@ test("preloaded segments are due as if playback began now, for each new source",
   events.emit("streamTeardownComplete");
   assert.deepEqual([60, 62, 64].map(due), [0, 0, 2000]);
 });
+
+test("low-latency video, which dash.js loads itself, is reported once", (t) => {
+  const said = t.mock.method(console, "info", () => undefined);
+  const { events } = attachedWithEvents();
+  const complete = (mediaType: string, availabilityTimeComplete: boolean) =>
+    events.emit("fragmentLoadingCompleted", { request: { mediaType, availabilityTimeComplete } });
+  complete("video", true);
+  complete("text", false);
+  assert.equal(said.mock.callCount(), 0);
+  complete("video", false);
+  complete("video", false);
+  assert.equal(said.mock.callCount(), 1);
+  assert.match(String(said.mock.calls[0]?.arguments[0]), /low-latency DASH.*availabilityTimeComplete/);
+});

@@ -104,7 +104,7 @@ for (const hasFetch of [true, false]) {
 }
 
 test("a page's own plugin for http stays, and the console reports once that Rivulet is not used", async (t) => {
-  const said = t.mock.method(console, "error", () => {});
+  const said = t.mock.method(console, "info", () => {});
   const library = new FakeShaka();
   let calls = 0;
   const own: ShakaPlugin = (uri, request) => {

@@ -47,8 +47,13 @@ export interface DashQualityRendered {
 
 /** A segment's load has ended, by any of dash.js's loaders. */
 export interface DashFragmentLoaded {
-  /** `bytesLoaded` is NaN for a response without a Content-Length. */
-  readonly request: { readonly bytesLoaded?: number };
+  readonly request: {
+    /** NaN for a response without a Content-Length. */
+    readonly bytesLoaded?: number;
+    readonly mediaType?: string | null;
+    /** False for chunked low latency, even far behind the live edge. */
+    readonly availabilityTimeComplete?: boolean;
+  };
   /** Of a low-latency segment only the rest that was not passed on in chunks. */
   readonly response?: ArrayBuffer | null;
   readonly error?: unknown;

@@ -8,7 +8,7 @@ import { measureDash } from "./dash-quality.ts";
 import { dashSegments } from "./dash-segments.ts";
 import { type GuardedSource, guardedSource } from "./guarded-source.ts";
 import { hiddenField } from "./hidden-field.ts";
-import { isSupported, sharedRequest } from "./segment-request.ts";
+import { isSupported, leftToPlayer, sharedRequest } from "./segment-request.ts";
 import {
   bufferTarget,
   dueInMs,
@@ -66,8 +66,13 @@ class DashExtension {
     this.#attached = attached;
     // By this event, because low-latency chunks do not pass the extended loader.
     const countBypassed = ({ request, response, error }: DashFragmentLoaded) => {
-      if (!error && !this.#shared.has(request))
-        source.bypassed(request.bytesLoaded || (response?.byteLength ?? 0));
+      if (error || this.#shared.has(request)) return;
+      source.bypassed(request.bytesLoaded || (response?.byteLength ?? 0));
+      if (request.mediaType === "video" && request.availabilityTimeComplete === false)
+        leftToPlayer(
+          "loads low-latency DASH segments in chunks",
+          " Package the stream without availabilityTimeComplete and availabilityTimeOffset, and set streaming.delay.liveDelayFragmentCount to 4.",
+        );
     };
     this.#player.on?.("fragmentLoadingCompleted", countBypassed);
     // After `reset`, `destroy` and the next `attachSource`.

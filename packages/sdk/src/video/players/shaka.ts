@@ -1,10 +1,9 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
-import { warnInConsole } from "../../platform/console.ts";
 import { guardedSource } from "./guarded-source.ts";
 import { hiddenField } from "./hidden-field.ts";
-import { isSupported, sharedRequest } from "./segment-request.ts";
+import { isSupported, leftToPlayer, sharedRequest } from "./segment-request.ts";
 import {
   bufferTarget,
   dueInMs,
@@ -23,16 +22,13 @@ import type {
   ShakaRequestFilter,
   ShakaResponseFilter,
 } from "./shaka-api.ts";
+import { ShakaBypasses } from "./shaka-bypasses.ts";
 import { ShakaSegmentLoad } from "./shaka-loader.ts";
 import { ShakaQuality } from "./shaka-quality.ts";
 
 export type { SegmentSource, ShakaLibrary, ShakaPlayer };
 
 const ATTACHED = hiddenField<ShakaNetworkingEngine, boolean>();
-
-const OWN_PLUGIN =
-  "This page registered a custom http plugin with Shaka's NetworkingEngine, so segments bypass Rivulet. " +
-  "Remove that plugin, or do not call rivuletShaka().";
 
 /**
  * Attaches a player; call it before `load()`. The returned function detaches it, which restarts requests in flight.
@@ -61,8 +57,8 @@ export function rivuletShaka(
   /** Whether a request for a segment has reached `load`. */
   const hasReached = new WeakMap<ShakaRequest, boolean>();
   const quality = guarded.guard(() => new ShakaQuality(player, guarded));
+  const bypasses = new ShakaBypasses(player, guarded);
   let isAttached = true;
-  let isWarned = false;
   /** That of the latest segment. A player that unloads may have forgotten it. */
   let playlist: string | undefined;
   const pausePrefetch = () => guarded.pausePrefetch(playlist);
@@ -75,13 +71,14 @@ export function rivuletShaka(
     const [uri, request, requestType, progressUpdated, headersReceived, config] = args;
     const part = context?.segment?.isPartial() ? context.segment : undefined;
     const { timeout, connectionTimeout, stallTimeout } = request.retryParameters;
+    const dueMs = shakaDueInMs(player, context);
     // All request filters have run by now, also those that were registered after this one.
     const init = sharedRequest({
       url: uri,
       headers: new Headers(request.headers),
       withCredentials: request.allowCrossSiteCredentials,
       authHeaders: source.authHeaders,
-      dueMs: shakaDueInMs(player, context),
+      dueMs,
       partMs: part && (part.getEndTime() - part.getStartTime()) * second,
       timeoutsMs: [connectionTimeout, timeout],
       stallTimeoutMs: stallTimeout,
@@ -90,6 +87,7 @@ export function rivuletShaka(
         : { ...streamOf(player), ...placeOf(context), ...targetOf(player, context) },
     });
     if (!init) return undefined;
+    bypasses.onSegment(request, context, dueMs);
     if (!context?.isPreload) playlist = init.playback?.playlist;
     const load = new ShakaSegmentLoad({
       source: guarded,
@@ -128,9 +126,11 @@ export function rivuletShaka(
     schemePlugin.handle(request, (...args) => load(context, args));
   };
   const onResponse: ShakaResponseFilter = (_type, { originalRequest, originalUri }) => {
-    if (isWarned || hasReached.get(originalRequest) !== false || !/^https?:/.test(originalUri)) return;
-    isWarned = true;
-    warnInConsole(new RivuletError("bad-option", OWN_PLUGIN));
+    if (hasReached.get(originalRequest) !== false || !/^https?:/.test(originalUri)) return;
+    leftToPlayer(
+      "has a custom http plugin",
+      " Replace its registerScheme() call with request and response filters.",
+    );
   };
 
   schemePlugin.attach();

@@ -98,7 +98,7 @@ function segmentOf(
   const { mainSegmentLoader_, audioSegmentLoader_ } =
     vhs.playlistController_ ?? vhs.masterPlaylistController_ ?? {};
   if (mainSegmentLoader_?.pendingSegment_ === undefined)
-    return leftToPlayer("is a version of Video.js that Rivulet does not support");
+    return leftToPlayer("is an unsupported version of Video.js", " Use video.js@8.");
   for (const loader of [mainSegmentLoader_, audioSegmentLoader_]) {
     const pending = loader?.pendingSegment_;
     if (!pending || (uri !== pending.uri && uri !== pending.segment.map?.resolvedUri)) continue;
@@ -177,7 +177,7 @@ function requestSegment(
     timeout = this.timeout ?? 0;
   }
   const request = send({ ...options, ...(timeout && { timeout }), xhr, beforeSend }, counted);
-  if (request !== xhr) leftToPlayer("sends its requests with a function of its own");
+  if (request !== xhr) leftToPlayer("has a custom xhr function");
   return request;
 }
 
