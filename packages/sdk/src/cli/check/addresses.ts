@@ -21,7 +21,9 @@ export function isNarrower(scope: Scope, than: Scope): boolean {
 
 /** Whether browsers count a URL as secure: by TLS, or because it is on the visitor's own machine. */
 export function isSecure({ protocol, hostname }: URL): boolean {
-  return protocol === "https:" || protocol === "wss:" || scopeOf(hostname) === "loopback";
+  // 0.0.0.0, which web servers print, reaches this machine without being trusted. So does an IPv4-mapped address.
+  const isTrusted = scopeOf(hostname) === "loopback" && !/^(0\.|\[::(ffff|\]))/.test(hostname);
+  return protocol === "https:" || protocol === "wss:" || isTrusted;
 }
 
 /** The page whose requests are repeated. */

@@ -31,10 +31,7 @@ export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   const hasWaited = symptoms.looksWithPeers >= LOOKS_FOR_PEERS;
   if (notes.cause || (hasWaited && said.size === 0 && REASONS_WITH_PEERS.test(first.cause))) {
     said.add(first.cause);
-    console.warn(
-      "%s",
-      `[rivulet] Nothing comes from peers (${first.cause}). ${first.why} ${first.fix}`.trim(),
-    );
+    console.warn(`[rivulet] Nothing comes from peers (${first.cause}). ${first.why} ${first.fix}`.trim());
   }
   return found;
 }

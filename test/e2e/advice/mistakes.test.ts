@@ -1,0 +1,112 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import type { RivuletStats } from "#sdk/client/stats/statistics.ts";
+import { IN_PARALLEL, launchChromium } from "#test/support/chromium.ts";
+import { casesOf } from "#test/support/full.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { HARMLESS, MISTAKES, type Mistake } from "./support/mistakes.ts";
+import {
+  ADAPTER,
+  GUIDE,
+  HLS,
+  hasPlayed,
+  makeVideo,
+  openSite,
+  panelSays,
+  player,
+  RIVULET,
+  type Setup,
+  VIDEO,
+} from "./support/owner-site.ts";
+
+type Shared = Parameters<typeof openSite>[1];
+
+const clip = (attributes: string) => `<video autoplay muted ${attributes} src="CDN/video/clip.mp4"></video>`;
+const excluding = (glob: string) => RIVULET.replace("data-signal", `data-exclude="${glob}" data-signal`);
+
+const QUIET: Readonly<Record<string, Setup & { readonly needsPeer?: boolean }>> = {
+  alone: {},
+  "in a control group": { policy: { controlPercent: 100 }, needsPeer: true },
+  "with a stream that the server excludes": { server: { manifestExclude: ["CDN/video/"] }, needsPeer: true },
+  "with an MP4 that it excludes": { html: clip("controls") + excluding("/video/*.mp4") },
+  "beside a background clip": { html: GUIDE + clip("loop") },
+  "with only a background clip": { html: clip("loop").replace("clip.mp4", "film.mp4") + RIVULET },
+  "during an advert, before it has a player": { html: clip("") + HLS + RIVULET + ADAPTER },
+  "during an advert, while its player waits": {
+    html: VIDEO + HLS + RIVULET + ADAPTER + player("autoStartLoad: false") + clip("controls"),
+  },
+};
+
+test("a page says why it saves nothing", { concurrency: 4 }, async (t) => {
+  const { browser, close } = await launchChromium({
+    args: [...IN_PARALLEL, "--disable-features=WebRtcHideLocalIpsWithMdns"],
+  });
+  t.after(close);
+  const shared = { browser, video: makeVideo(t) };
+  await Promise.all([
+    t.test("the guide's set-up shares, and says nothing", (t) => assertShares(t, shared, {})),
+    ...casesOf(MISTAKES, 6).map((mistake) =>
+      t.test(`with ${mistake.name}, and shares once the advice is followed`, async (t) => {
+        const groups = await assertAdvice(t, shared, mistake);
+        // All others become the guide's set-up.
+        if (mistake.fixed) await assertShares(t, shared, mistake.fixed(...groups));
+      }),
+    ),
+    ...casesOf(Object.entries(HARMLESS), 0).map(([name, setup]) =>
+      t.test(`a page with ${name} shares, and says nothing`, (t) => assertShares(t, shared, setup)),
+    ),
+    ...Object.entries(QUIET).map(([name, setup]) =>
+      t.test(`a page says nothing, and loads no advice, ${name}`, async (t) => {
+        const { visit, site } = await openSite(t, shared, setup);
+        const viewers = setup.needsPeer ? [await visit(), await visit()] : [await visit()];
+        // The page looks after 5 s.
+        for (const viewer of viewers) await hasPlayed(viewer, 6.5);
+        assert.deepEqual(
+          viewers.flatMap(({ lines }) => lines()),
+          [],
+        );
+        assert.equal(site.log.bytes("/rivulet-advice.js"), 0);
+      }),
+    ),
+  ]);
+});
+
+/** Returns the groups of `says`. */
+async function assertAdvice(t: TestContext, shared: Shared, mistake: Mistake): Promise<string[]> {
+  const { says, never, cause, check = says } = mistake;
+  const site = await openSite(t, shared, mistake);
+  if (mistake.needsPeer) await hasPlayed(await site.visit(), 1);
+  const viewer = await site.visit();
+  const line =
+    (await waitFor(() => viewer.lines()[0], { seconds: 60, otherwise: "The console is silent" })) ?? "";
+  t.diagnostic(`after ${await viewer.page.evaluate("Math.round(performance.now() / 1000)")} s: ${line}`);
+  assert.match(site.general(line), says);
+
+  if (cause)
+    await waitFor(async () => (await site.server.status()).causes, {
+      until: (causes) => Object.keys(causes ?? {}).join() === cause,
+    });
+  if (!mistake.hasNoPanel) await panelSays(viewer, (text) => says.test(site.general(text)));
+  const findings = (await site.check()).map(site.general);
+  if (check) assert.match(findings[0] ?? "check passes", check);
+  else assert.deepEqual(findings, []);
+  if (never) assert.doesNotMatch([line, ...findings].join("\n"), never);
+  assert.deepEqual(viewer.lines(), [line]);
+  await site.leave();
+  return says.exec(site.general(line))?.slice(1) ?? [];
+}
+
+async function assertShares(t: TestContext, shared: Shared, setup: Setup): Promise<void> {
+  const site = await openSite(t, shared, setup);
+  const first = await site.visit();
+  await hasPlayed(first, 2);
+  const second = await site.visit();
+  const stats = () =>
+    second.page.evaluate("(window.rivulet ?? Rivulet.current).stats") as Promise<RivuletStats>;
+  await waitFor(stats, {
+    until: ({ peerBytes }) => peerBytes > 0,
+    seconds: 60,
+    otherwise: "Nothing came from the peer",
+  });
+  assert.deepEqual([...first.lines(), ...second.lines(), ...(await site.check())], []);
+}
