@@ -48,6 +48,9 @@ const shaka = (
 </script>`;
 const ATTACH_SHAKA = '(await import("/sdk/shaka.js")).rivuletShaka(player, Rivulet.current);';
 
+const GAME =
+  '<script>fetch("/game.data").then((got) => got.arrayBuffer()).then(() => (window.isLoaded = true))</script>';
+
 /** The first ones run without `--full`. */
 export const MISTAKES: readonly Mistake[] = [
   {
@@ -184,6 +187,24 @@ export const MISTAKES: readonly Mistake[] = [
     says: /different URLs.* --manifest-ignore-query (\w+)$/,
     cause: "urls-differ",
     fixed: (name) => ({ session: "query", server: { ...DOWNLOADING, manifestIgnoreQuery: [name] } }),
+  },
+  {
+    name: "a session in the names of segments that a folder has",
+    session: "name",
+    needsPeer: true,
+    says: /different URLs.* --manifest-ignore-path "(.*)"$/,
+    cause: "urls-differ",
+    fixed: (pattern) => ({ session: "name", server: { manifestIgnorePath: [pattern] } }),
+  },
+  {
+    name: "a large file without hashes",
+    html: RIVULET + GAME,
+    game: "as it is",
+    says: /No manifest has hashes for SITE\/game.data.* Run `rivulet prepare`/,
+    never: /player|video|--origin/,
+    cause: "file-unlisted",
+    check: false,
+    fixed: () => ({ html: GAME, game: "prepared" }),
   },
   {
     name: "a player with an engine of its own",

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { randomInt } from "node:crypto";
+import { randomBytes, randomInt } from "node:crypto";
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -64,6 +64,8 @@ export interface Setup {
   /** The page's. */
   readonly host?: string;
   readonly isOneBrowser?: boolean;
+  /** The site has the large file `game.data`, and no video. */
+  readonly game?: "as it is" | "prepared";
   readonly policy?: object;
   readonly isServerStopped?: boolean;
 }
@@ -85,6 +87,7 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   const cdn = await startTestOrigin({ mounts: { "/video/": video }, cors: setup.cors ?? true });
   const site = await startTestOrigin({
     root: folder,
+    ...(setup.game === "prepared" && { bytesPerSecond: 5e5 }),
     mounts: { "/npm/": join(root, "node_modules"), "/sdk/": DIST },
   });
   t.after(() => Promise.all([cdn.close(), site.close()]));
@@ -108,6 +111,8 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   const csp = setup.csp ? `<meta http-equiv="Content-Security-Policy" content="${setup.csp}">` : "";
   const html = `<!doctype html><meta charset="utf-8">${csp}<link rel="icon" href="data:,">${setup.html ?? GUIDE}`;
   writeFileSync(join(folder, "index.html"), local(html).replaceAll("SIGNAL", server.url));
+  if (setup.game) writeFileSync(join(folder, "game.data"), randomBytes(8e6));
+  if (setup.game === "prepared") await runCli(["prepare", folder, "--signal", server.url]);
   if (setup.isServerStopped) await server.close();
   const url = `${site.url.replace("127.0.0.1", setup.host ?? "127.0.0.1")}/`;
 
@@ -132,8 +137,7 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
       const { stdout } = await runCli([
         "check",
         url,
-        "--playlist",
-        playlist,
+        ...(setup.game ? [] : ["--playlist", playlist]),
         "--skip",
         "stun,turn,transfer,relay",
       ]);
@@ -158,7 +162,7 @@ export function hasPlayed({ page }: Visitor, seconds: number): Promise<unknown> 
   return waitFor(
     () =>
       page.evaluate(
-        `[...document.querySelectorAll("video")].some(({ played }) => played.length && played.end(played.length - 1) - played.start(0) > ${seconds})`,
+        `window.isLoaded || [...document.querySelectorAll("video")].some(({ played }) => played.length && played.end(played.length - 1) - played.start(0) > ${seconds})`,
       ),
     { seconds: 60, otherwise: "No video plays" },
   );

@@ -19,21 +19,24 @@ const said = new Set<string>();
 
 export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   const notes = pageNotes();
-  const probed = await probe(symptoms);
-  const { peerBytes, uploadedBytes, originReasons: originBytes } = symptoms.rivulet.stats;
+  const own = (await Promise.all([probe(symptoms), inspect(symptoms)])).flat();
+  const { peerBytes, uploadedBytes, peers, originReasons: originBytes } = symptoms.rivulet.stats;
   if (peerBytes + uploadedBytes > 0) return [];
-  const logged = [notes.advice, ...symptoms.problems.map(adviceOfProblem)];
-  const found = [...logged, ...probed, ...inspect(symptoms)].filter((advice) => advice !== undefined);
+  const problems = symptoms.problems.filter(({ code }) => code !== "peers-unreachable" || peers.length === 0);
+  const logged = [notes.advice, ...problems.map(adviceOfProblem)].filter((advice) => advice !== undefined);
+  const found = [...logged, ...own.filter((advice) => advice !== undefined)];
   const [first] = rankCauses({ found, originBytes, content: notes.segment ? "video" : "files" });
-  notes.cause = CAUSES.find((name) => name === first?.cause);
-  for (const advice of logged) if (advice) said.add(advice.cause);
-  if (!first || said.has(first.cause)) return found;
+  // A visitor's tabs are nothing for the owner to fix.
+  notes.cause = CAUSES.find((name) => name === first?.cause && name !== "own-tabs");
+  if (!first || logged.some(({ why, fix }) => (why + fix).includes(first.why))) return found;
   const hasWaited = symptoms.looksWithPeers >= LOOKS_FOR_PEERS;
-  if (notes.cause || (hasWaited && said.size === 0 && REASONS_WITH_PEERS.test(first.cause))) {
-    said.add(first.cause);
-    console.warn(`[rivulet] Nothing comes from peers (${first.cause}). ${first.why} ${first.fix}`.trim());
-  }
+  if (found.length > 0 || (hasWaited && said.size === 0 && REASONS_WITH_PEERS.test(first.cause))) say(first);
   return found;
+}
+
+function say({ cause, why, fix }: Advice<string>): void {
+  if (!said.has(cause)) console.warn(`[rivulet] Nothing comes from peers (${cause}). ${why} ${fix}`);
+  said.add(cause);
 }
 
 /** What takes a request to find out. */
@@ -50,9 +53,9 @@ function probe(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
   ]);
 }
 
-function inspect(symptoms: Symptoms): (Advice | undefined)[] {
+async function inspect(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
   const { segment, advice } = pageNotes();
-  if (!segment) return advice ? [] : [inspectPlayer(symptoms), inspectFile(symptoms)];
+  if (!segment) return advice ? [] : [inspectPlayer(symptoms), await inspectFile(symptoms)];
   const { page, looksWithPeers } = symptoms;
   const { live, dueInMs = 0, durationMs = 0 } = segment.playback ?? {};
   return [

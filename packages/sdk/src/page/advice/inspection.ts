@@ -65,7 +65,11 @@ function delayOf(script: Element | null): string | undefined {
   return ["defer", "async", 'type="module"'].find((attribute) => script?.matches(`[${attribute}]`));
 }
 
-export function inspectFile({ unlistedFile: file, page, rivulet }: Symptoms): Advice | undefined {
+export async function inspectFile({
+  unlistedFile: file,
+  page,
+  rivulet,
+}: Symptoms): Promise<Advice | undefined> {
   if (!file) return undefined;
   const { manifest, mirrors, ignorePath } = page.options;
   const { originBytes, storeBytes, peer } = rivulet.stats;
@@ -80,8 +84,8 @@ export function inspectFile({ unlistedFile: file, page, rivulet }: Symptoms): Ad
     return document.querySelector("video") ? undefined : fileUnlisted(url);
   }
   // The manifest may still be loading, and only an engine applies the rules for URLs.
-  const isKnown = page.waiting
+  const isUnlisted = page.waiting
     ? page.waiting.presence.swarms.size > 0 && !mirrors && !ignorePath
-    : peer !== "";
-  return isKnown ? fileUnlisted(url) : undefined;
+    : peer !== "" && (await rivulet.lookUp(file.url)) === undefined;
+  return isUnlisted ? fileUnlisted(url) : undefined;
 }

@@ -42,7 +42,7 @@ export interface AdviceScript {
  * load the script that finds the cause. That may be of a later release, so the members keep their names.
  */
 export class Symptoms {
-  declare readonly rivulet: Pick<Rivulet, "stats" | "error" | "lists" | "on">;
+  declare readonly rivulet: Pick<Rivulet, "stats" | "error" | "lists" | "lookUp" | "on">;
   declare readonly page: ObservedPage;
   readonly problems: Problem[] = [];
   /** Plays from a `MediaSource`. */
@@ -69,6 +69,7 @@ export class Symptoms {
       if (!this.problems.some(({ code }) => code === problem.code)) this.problems.push(problem);
       this.lookSoon();
     });
+    rivulet.on("recovered", () => this.problems.splice(0));
     rivulet.on("peer-connected", () => this.lookSoon());
     const stop = observeTimings(
       ({ name: url, initiatorType, encodedBodySize = 0, responseStatus }) => {

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
-import type { ManifestServiceInfo, WelcomeMessage } from "@rivulet/sdk/protocol";
+import { type ManifestServiceInfo, urlsDiffer, type WelcomeMessage } from "@rivulet/sdk/protocol";
 import { FetchAllowance } from "../../admission/rate-limits.ts";
 import { PageOriginList, siteOf } from "../../config/page-origin.ts";
 import type { ServiceContext } from "../../core.ts";
@@ -14,7 +14,7 @@ import { type Caller, Session } from "./caller.ts";
 import { type Clock, nodeClock, within } from "./clock.ts";
 import { Credentials } from "./credentials.ts";
 import { defaultStoreFolder } from "./digest-store.ts";
-import { type Failure, failed } from "./failure.ts";
+import { type Failure, failed, isMissing } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
 import { Followers } from "./followers.ts";
 import type { PushedSegment } from "./live-tracks.ts";
@@ -239,7 +239,10 @@ export class ManifestService implements Service {
     const hasNoHashes = request.type === "named" && request.waiting && ("type" in found || found.isEmpty);
     const flags = hasNoHashes ? viewerUrls.advise(request, page.address) : undefined;
     if (!("type" in found)) return withAdvice(listResponse(found.list, found.ticket), flags);
-    return flags ? withAdvice(failureResponse(found), flags) : found;
+    if (!flags || (found.code !== "origin-map-mismatch" && !isMissing(found))) return found;
+    // The map is right: no folder has a file for each viewer.
+    const { why, fix } = urlsDiffer(flags);
+    return withAdvice(failureResponse({ ...found, message: `${why} ${fix}` }), flags);
   }
 
   async #find(query: string, caller: Caller): Promise<Served | Failure> {

@@ -44,7 +44,7 @@ export function dashboardView({ status, failure }: State & { type: "status" }, a
     h(
       "p",
       { class: "footnote" },
-      `As reported by pages to ${processes === 1 ? "1 server process" : `${processes} server processes`}. `,
+      `As reported by pages${processes > 1 ? ` to ${processes} server processes` : ""}. `,
       "Visitors who refuse peers send no reports.",
     ),
   );
