@@ -41,12 +41,9 @@ describe("The debug panel", () => {
         texts("section:first-of-type dl div").join("; "),
         "Peers7.00 MB 70%; Origin2.00 MB 20%; Cache1.00 MB 10%",
       );
-      equal(texts("table")[1]?.includes("a11c1.50 MB/s0 B/s6.00 MB0 B"), true);
-      equal(texts("table")[2]?.includes("/films/alps/1080p/segment-00041.m4s7.00 MB0 B0 B"), true);
-      equal(
-        texts("section:nth-of-type(4) div:not([hidden]) > dd").join(),
-        "running,leader,connected,1.23 MB,0 B,0 B,0 B,0",
-      );
+      equal(texts("table")[1]?.includes("a11c1.50 MB/s6.00 MB"), true);
+      equal(texts("table")[2]?.includes("/films/alps/1080p/segment-00041.m4s7.00 MB"), true);
+      equal(texts("section:nth-of-type(4) div:not([hidden]) > dd").join(), "connected,1.23 MB");
       // Peers in their colours, then the origin, then the store.
       const bar = [...root().querySelectorAll<HTMLElement>("section:first-of-type .bar i")];
       equal(
@@ -59,8 +56,8 @@ describe("The debug panel", () => {
   it(
     "says the largest reason for the origin's bytes with what to do, and shows the others and the quality",
     onStage(({ texts }) => {
-      const { why, advice } = REASON_TEXTS["too-slow"];
-      equal(texts(".why:not(.low)").join(), `${why} ${advice}`);
+      const { why, files } = REASON_TEXTS["too-slow"];
+      equal(texts(".why:not(.low)").join(), `${why} ${files}`);
       equal(
         texts("section:nth-of-type(2) tbody tr").join("; "),
         "Peers too slow1.50 MB75%; Needed too early500 kB25%",
@@ -88,7 +85,31 @@ describe("The debug panel", () => {
       equal(show(NO_STATS, "origin-only").startsWith("Rivulet is not running"), true);
       const { originReasons: _, quality: __, group: ___, ...earlier } = STATS;
       show(earlier);
-      equal(texts("section:not([hidden]) h3").join(), "Health,Peers,Resources,Events");
+      equal(texts("section:not([hidden]) h3").join(), "Health,Peers,Resources");
+    }),
+  );
+
+  it(
+    "rounds no tiny share up to 1 %, and shows no zero but the offload",
+    onStage(({ source, panel, root }) => {
+      const show = (stats: RivuletStats) => {
+        source.stats = stats;
+        panel.close();
+        panel.toggle();
+        // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered counts
+        return root().querySelector("aside")?.innerText.replace(/\s+/g, " ") ?? "";
+      };
+      const alone = { alone: 30e6, originDecodedBytes: 30e6 };
+      equal(
+        show(statsOf({ ...alone, peerBytes: 420 })).includes("Peers 420 B < 1% Origin 30.0 MB > 99%"),
+        true,
+      );
+      equal(
+        show(statsOf(alone))
+          .match(/ 0\S*|leader|running/g)
+          ?.join(),
+        " 0%",
+      );
     }),
   );
 
@@ -107,7 +128,7 @@ describe("The debug panel", () => {
       for (let i = 0; i < 50; i++) emit("stats", stats);
       await quiet();
       equal(reads, 0);
-      await waitFor(() => texts("strong").join() === "99%");
+      await waitFor(() => texts("strong").join() === "> 99%");
       equal(reads, 1);
       equal(texts("[aria-label=Peers] tbody th")[0], "b0bb");
       // A row that stays is the same element, so that a selection in it is kept.
@@ -262,12 +283,17 @@ describe("The debug panel", () => {
     })();
     await onStage(({ texts }) => equal(texts("h3")[2], "Health"), { language: "en-GB" })();
     page.lang = before;
-    const words = { health: "Santé", units: "o ko Mo Go To", "role:leader": "meneur" };
+    const words = {
+      health: "Santé",
+      units: "o ko Mo Go To",
+      "role:leader": "meneur",
+      "tracker:up": "connecté",
+    };
     await onStage(
       ({ texts, root }) => {
         equal(texts("h3").join(), "Why from the origin,Quality,Santé,Peers,Resources,Events");
         equal(texts("section:first-of-type dd")[0], "7,00 Mo");
-        equal(texts("section:nth-of-type(4) dd")[1], "meneur");
+        equal(texts("section:nth-of-type(4) dd")[1], "connecté");
         equal(root().querySelector("aside")?.lang, "fr");
       },
       { language: "fr", words },

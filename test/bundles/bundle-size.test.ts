@@ -23,18 +23,18 @@ for (const [visit, { scripts, budget }] of Object.entries(VISITS))
     assert.ok(bytes <= budget, `There are ${bytes} bytes.`);
   });
 
-test("the build writes at most 24 scripts", async () => {
+test("the build writes at most 25 scripts", async () => {
   const scripts = (await readdir(folder)).filter((name) => /^rivulet.*\.js$/.test(name));
-  assert.ok(scripts.length <= 24, scripts.join(", "));
+  assert.ok(scripts.length <= 25, scripts.join(", "));
 });
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 168_600,
+  engine: 169_000,
   sw: 20_700,
   early: 8_700,
   stored: 6_400,
-  videojs: 4_400,
+  videojs: 4_750,
   native: 6_200,
   chain: 7_850,
   ipfs: 24_800,

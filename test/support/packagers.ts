@@ -1,5 +1,6 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,6 +8,7 @@ import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { root } from "../../scripts/root.mjs";
 import { program } from "../../scripts/setup/programs.mjs";
+import { waitFor } from "./wait-for.ts";
 
 const PLATFORM = process.platform === "darwin" ? "osx" : process.platform;
 /** The binary itself: the package's launcher hides its exit code, and would leave it running when it is killed. */
@@ -125,6 +127,17 @@ export function packageNoise(t: TestContext, isLive: boolean): Promise<string> {
   return isLive
     ? spawnAll(t, [liveFfmpeg(`${output} -window_size 15 a.mpd`)])
     : runAll(t, [ffmpeg(9, `${output} a.mpd`)]);
+}
+
+/** A small live stream without audio or a timeline, as `index.mpd`. `options`: further ones of ffmpeg's DASH muxer. */
+export async function broadcastNoise(t: TestContext, options = ""): Promise<string> {
+  const input = "-re -f lavfi -i color=gray:s=128x72:r=5:d=600,noise=alls=60:allf=t";
+  const encoding = "-c:v libx264 -preset ultrafast -tune zerolatency -pix_fmt yuv420p -g 10 -b:v 250k";
+  const folder = await spawnAll(t, [
+    [FFMPEG, ...words(`${input} ${encoding} ${DASH} -use_timeline 0 -window_size 15 ${options} index.mpd`)],
+  ]);
+  await waitFor(() => existsSync(join(folder, "chunk-stream0-00005.m4s")), { seconds: 60 });
+  return folder;
 }
 
 async function spawnAll(t: TestContext, commands: readonly Command[]): Promise<string> {

@@ -77,8 +77,8 @@ async function assertAdvice(t: TestContext, shared: Shared, mistake: Mistake): P
   const site = await openSite(t, shared, mistake);
   if (mistake.needsPeer) await hasPlayed(await site.visit(), 1);
   const viewer = await site.visit();
-  const line =
-    (await waitFor(() => viewer.lines()[0], { seconds: 60, otherwise: "The console is silent" })) ?? "";
+  const lines = () => viewer.lines().filter((line) => !mistake.earlier?.test(line));
+  const line = (await waitFor(() => lines()[0], { seconds: 60, otherwise: "The console is silent" })) ?? "";
   t.diagnostic(`after ${await viewer.page.evaluate("Math.round(performance.now() / 1000)")} s: ${line}`);
   assert.match(site.general(line), says);
 
@@ -91,7 +91,7 @@ async function assertAdvice(t: TestContext, shared: Shared, mistake: Mistake): P
   if (check) assert.match(findings[0] ?? "check passes", check);
   else assert.deepEqual(findings, []);
   if (never) assert.doesNotMatch([line, ...findings].join("\n"), never);
-  assert.deepEqual(viewer.lines(), [line]);
+  assert.deepEqual(lines(), [line]);
   await site.leave();
   return says.exec(site.general(line))?.slice(1) ?? [];
 }

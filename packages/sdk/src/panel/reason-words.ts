@@ -23,35 +23,29 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
     advice:
       "Ein Besucher muss jedes Piece zuerst laden. Bleibt der Anteil hoch, laden zu wenige gleichzeitig dieselben URLs.",
   },
-  "too-early": {
+  "too-early": byContent({
     label: "Zu früh gebraucht",
     why: "Die Bytes wurden angefordert, bevor Peers gefragt werden konnten.",
-    ...byContent(
-      "Beim Start und Spulen kann ein Player nicht warten. Bleibt der Anteil hoch, mehr puffern.",
-      "Dateien mit patienceMs länger auf Peers warten lassen, oder später anfordern.",
-    ),
-  },
-  "too-slow": {
+    video: "Beim Start und Spulen kann ein Player nicht warten. Bleibt der Anteil hoch, mehr puffern.",
+    files: "Dateien mit patienceMs länger auf Peers warten lassen, oder später anfordern.",
+  }),
+  "too-slow": byContent({
     label: "Peers zu langsam",
     why: "Peers hätten zu spät geliefert.",
-    ...byContent(
-      "Mehr puffern, oder weiter hinter einer Live-Kante spielen.",
-      "Für Dateien maxSlowdown erhöhen.",
-    ),
-  },
+    video: "Mehr puffern, oder weiter hinter einer Live-Kante spielen.",
+    files: "Für Dateien maxSlowdown erhöhen.",
+  }),
   "too-small": {
     label: "Zu klein",
     why: "Die Dateien waren zu klein, als dass sich eine Anfrage an Peers lohnte.",
     advice: "Rivulet spart bei großen Dateien und Video; kleine dem HTTP-Cache überlassen.",
   },
-  "not-listed": {
+  "not-listed": byContent({
     label: "Nicht gelistet",
     why: "Es gab keine gültigen Hashes für diese Bytes.",
-    ...byContent(
-      "Ist das Video nicht ausgeschlossen, findet `rivulet check --playlist` die Ursache.",
-      "Das Manifest der Dateien neu erzeugen.",
-    ),
-  },
+    video: "Ist das Video nicht ausgeschlossen, findet `rivulet check --playlist` die Ursache.",
+    files: "Das Manifest der Dateien neu erzeugen.",
+  }),
   "visitor-policy": {
     label: "Vorgabe des Besuchers",
     why: "Einwilligung, Datenschutzsignal, Verbindung oder CPU-Last des Besuchers schlossen Peers aus.",

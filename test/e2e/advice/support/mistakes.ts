@@ -1,10 +1,13 @@
 import type { CauseName } from "#sdk/protocol/index.ts";
+import { broadcastNoise, packageVideo } from "#test/support/packagers.ts";
 import { ADAPTER, GUIDE, HLS, player, RIVULET, type Setup, VIDEO } from "./owner-site.ts";
 
 export interface Mistake extends Setup {
   readonly name: string;
   /** The console's one line. */
   readonly says: RegExp;
+  /** A line that may precede it, while the server has not seen both viewers. */
+  readonly earlier?: RegExp;
   /** What is set already, or is for other content. */
   readonly never?: RegExp;
   /** The set-up after following the advice, by the groups of `says`. Default: the guide's. */
@@ -50,6 +53,27 @@ const ATTACH_SHAKA = '(await import("/sdk/shaka.js")).rivuletShaka(player, Rivul
 
 const GAME =
   '<script>fetch("/game.data").then((got) => got.arrayBuffer()).then(() => (window.isLoaded = true))</script>';
+
+const START_DASH = 'player.initialize(document.querySelector("video"), "CDN/video/index.mpd", true);';
+const dash = (settings: string, start = START_DASH): Setup => ({
+  playlist: "index.mpd",
+  html: `${VIDEO}<script src="/npm/dashjs/dist/modern/umd/dash.all.min.js"></script>${RIVULET}<script type="module">
+    import { rivuletDash } from "/sdk/dash.js";
+    const player = dashjs.MediaPlayer().create();
+    rivuletDash(player, Rivulet.current);
+    player.updateSettings({ streaming: { utcSynchronization: { enabled: false }, ${settings} } });
+    ${start}
+  </script>`,
+});
+const BEHIND_EDGE = dash("delay: { liveDelayFragmentCount: 4 }");
+
+const withLoader = (method: string) =>
+  GUIDE.replace(
+    player(),
+    player(
+      `loader: class extends Hls.DefaultConfig.loader { ${method}(...all) { super.${method}(...all) } }`,
+    ),
+  );
 
 /** The first ones run without `--full`. */
 export const MISTAKES: readonly Mistake[] = [
@@ -190,6 +214,7 @@ export const MISTAKES: readonly Mistake[] = [
   },
   {
     name: "a session in the names of segments that a folder has",
+    earlier: /is not in the folder/,
     session: "name",
     needsPeer: true,
     says: /different URLs.* --manifest-ignore-path "(.*)"$/,
@@ -251,9 +276,58 @@ export const MISTAKES: readonly Mistake[] = [
     cause: "adapter-missing",
     fixed: () => ({ html: shaka(ATTACH_SHAKA), playlist: "index.mpd" }),
   },
+  {
+    name: "a loader that sends its own requests",
+    html: withLoader("openAndSendXhr"),
+    says: /sends its own requests.* only wrap its (\w+)\(\)/,
+    cause: "player-bypass",
+    check: false,
+    fixed: (method) => ({ html: withLoader(method) }),
+  },
+  {
+    name: "Shaka Player's offline storage",
+    html: shaka(
+      `${ATTACH_SHAKA} url = (await new shaka.offline.Storage(player).store(url).promise).offlineUri;`,
+    ),
+    playlist: "index.mpd",
+    says: /shaka.offline.Storage.* pass the manifest's URL to player.load/,
+    cause: "player-bypass",
+    check: false,
+    fixed: () => ({ html: shaka(ATTACH_SHAKA), playlist: "index.mpd" }),
+  },
+  {
+    name: "low-latency DASH",
+    ...BEHIND_EDGE,
+    video: (t) => broadcastNoise(t, "-ldash 1 -streaming 1 -frag_type every_frame"),
+    says: /low-latency DASH.* without availabilityTimeComplete and availabilityTimeOffset/,
+    cause: "player-bypass",
+    fixed: () => ({ ...BEHIND_EDGE, video: broadcastNoise }),
+  },
+  {
+    name: "live DASH with the delay that ffmpeg suggests",
+    ...dash(""),
+    video: broadcastNoise,
+    server: DOWNLOADING,
+    needsPeer: true,
+    says: /close to the live edge.* Play 4 segments behind/,
+    cause: "short-buffer",
+    fixed: () => ({ ...BEHIND_EDGE, video: broadcastNoise, server: DOWNLOADING }),
+  },
 ];
 
 /** These look like mistakes, and share. */
 export const HARMLESS: Readonly<Record<string, Setup>> = {
   "the adapter before rivulet.js": { html: VIDEO + HLS + ADAPTER + RIVULET + player() },
+  "dash.js's preload()": dash(
+    "cacheInitSegments: true",
+    `player.initialize(null, "CDN/video/index.mpd", true);
+    player.preload();
+    setTimeout(() => player.attachView(document.querySelector("video")), 2000);`,
+  ),
+  "Video.js and a SegmentBase MPD": {
+    video: (t) => packageVideo(t, "Shaka Packager's SegmentBase, with HLS", 15),
+    playlist: "a.mpd",
+    html: `${VIDEO}<script src="/npm/video.js/dist/video.min.js"></script>${RIVULET}<script src="/rivulet-videojs.js"></script>
+      <script>videojs(document.querySelector("video")).src({ src: "CDN/video/a.mpd", type: "application/dash+xml" })</script>`,
+  },
 };

@@ -77,8 +77,8 @@ export interface Visitor {
 }
 
 export async function openSite(t: TestContext, shared: { browser: Browser; video: string }, setup: Setup) {
-  const contexts: BrowserContext[] = [];
-  const leave = () => Promise.all(contexts.splice(0).map((context) => context.close()));
+  const opened: (BrowserContext | Page)[] = [];
+  const leave = () => Promise.all(opened.splice(0).map((one) => one.close()));
   t.after(leave);
   const video = (await setup.video?.(t)) ?? shared.video;
   const folder = temporaryFolder(t);
@@ -125,9 +125,13 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
     general: (text: string) =>
       text.replaceAll(cdn.url, "CDN").replaceAll(site.url, "SITE").replaceAll(server.url, "SIGNAL"),
     async visit(): Promise<Visitor> {
-      if (!setup.isOneBrowser || contexts.length === 0)
-        contexts.push(await shared.browser.createBrowserContext());
-      const { page, consoleLines } = await watchedPage(contexts.at(-1) as BrowserContext);
+      // The HTTP cache of a private window takes no large file.
+      const isOrdinary = setup.isOneBrowser || (setup.game && opened.length === 0);
+      const context = isOrdinary
+        ? shared.browser.defaultBrowserContext()
+        : await shared.browser.createBrowserContext();
+      const { page, consoleLines } = await watchedPage(context);
+      opened.push(isOrdinary ? page : context);
       await page.goto(url, { timeout: 60_000 });
       return { page, lines: () => consoleLines.filter((line) => line.startsWith("[rivulet]")) };
     },

@@ -80,8 +80,8 @@ test("a stream without a manifest is requested once, reported once with the fix,
   await play("/film/index.m3u8", film("/more", 8));
   const [problem, ...others] = of("problem");
   assert.deepEqual([problem?.code, others], ["segments-unlisted", []]);
-  assert.ok(problem?.message.includes(`${origin.url}/film/rivulet.json`));
-  assert.ok(problem?.message.includes(`--origins ${origin.url},`));
+  assert.ok(problem?.message.includes(`--origin-map ${origin.url}/more/=FOLDER`));
+  assert.ok(problem?.message.includes(`--origins ${origin.url} `));
   assert.equal(origin.log.requests("/film/rivulet.json").length, 1);
   const { unlistedBytes, originBytes, originDecodedBytes } = rivulet.stats;
   assert.deepEqual([unlistedBytes, originBytes, originDecodedBytes], Array(3).fill(12 * SEGMENT_BYTES));

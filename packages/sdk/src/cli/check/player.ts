@@ -33,8 +33,6 @@ const LATER = /=>|\bfunction\b|\bawait\b|\bclass\b/;
 
 /** The first mistake that keeps the page's video from passing through Rivulet. It reads code and runs none, so it only warns. */
 export async function checkPlayer(setup: Setup, hasPlaylist: boolean): Promise<Finding | undefined> {
-  const isOfPlayer = (src: string) =>
-    [ADAPTER_SCRIPT, ...Object.values(LIBRARIES)].some((one) => one.test(src));
   const hasPlayer =
     hasPlaylist || setup.html.all("script").some((one) => isOfPlayer(attributeOf(one, "src") ?? ""));
   const scripts = hasPlayer ? await readPageScripts(setup, isOfPlayer) : [];
@@ -43,6 +41,17 @@ export async function checkPlayer(setup: Setup, hasPlaylist: boolean): Promise<F
   const element = namesStream ? undefined : elementMistake(setup);
   const [first] = rankCauses({ found: element ? [element] : scriptMistakes(scripts, namesStream) });
   return first && warning(first.why, first.fix);
+}
+
+/** Whether the page's code may override an MPD's `suggestedPresentationDelay`, in dash.js or Shaka Player. */
+export async function setsLiveDelay(setup: Setup): Promise<boolean> {
+  return (await readPageScripts(setup, isOfPlayer)).some(({ code }) =>
+    /liveDelay|PresentationDelay/.test(code),
+  );
+}
+
+function isOfPlayer(src: string): boolean {
+  return [ADAPTER_SCRIPT, ...Object.values(LIBRARIES)].some((one) => one.test(src));
 }
 
 function scriptMistakes(scripts: readonly PageScript[], namesStream: boolean): (Advice | undefined)[] {

@@ -6,6 +6,7 @@ import { bounded } from "./bounded.ts";
 import { advised, type Found, fail, failed, ok, skipped, stop, warning } from "./checklist.ts";
 import { readPlaylist, type Segment } from "./first-segment.ts";
 import { type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
+import { setsLiveDelay } from "./player.ts";
 import type { Setup } from "./setup.ts";
 import type { VisitorRequest } from "./visitor.ts";
 
@@ -68,9 +69,9 @@ export async function checkPlaylist(setup: Setup, given: string): Promise<Found<
   const finding = next.isChunked
     ? warning(
         "This is low-latency DASH. Players load its segments while they are written, so those come from the origin.",
-        "To share them, package it without availabilityTimeOffset, or use LL-HLS.",
+        "To share them, package it without availabilityTimeComplete and availabilityTimeOffset, and play 4 segments behind the live edge. Or use LL-HLS.",
       )
-    : next.hasShortDelay
+    : next.hasShortDelay && !(await setsLiveDelay(setup))
       ? warning(shortBuffer().why, shortBuffer().fix)
       : ok(`${format}; loaded the segment ${url}`);
   return { ...finding, value: { playlist, segment, isLive: next.isLive === true, response } };

@@ -42,13 +42,15 @@ function say({ cause, why, fix }: Advice<string>): void {
 /** What takes a request to find out. */
 function probe(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
   const { rivulet, page, problems, hasFailure, looksWithPeers } = symptoms;
-  const { tracker, originBytes, peer } = rivulet.stats;
+  const { originBytes, peer } = rivulet.stats;
   const probes = PROBES.get(symptoms) ?? new Probes(page.options);
   PROBES.set(symptoms, probes);
   const isRefused = problems.some(({ code }) => code === "signaling-refused");
   return Promise.all([
     hasFailure && originBytes === 0 ? probes.cors() : undefined,
-    tracker === "down" && !isRefused ? probes.signaling() : undefined,
+    symptoms.isOffline && !isRefused
+      ? probes.signaling().then((advice) => (symptoms.isOffline ? advice : undefined))
+      : undefined,
     looksWithPeers > 1 ? probes.service(peer, Math.min(looksWithPeers, LOOKS_FOR_PEERS)) : undefined,
   ]);
 }

@@ -26,7 +26,11 @@ export interface ObservedPage {
   readonly hasPlayer: boolean;
   readonly waiting?:
     | {
-        readonly presence: { readonly hasOwnTab?: boolean; readonly swarms: ReadonlyMap<unknown, number> };
+        readonly presence: {
+          readonly state: string;
+          readonly hasOwnTab?: boolean;
+          readonly swarms: ReadonlyMap<unknown, number>;
+        };
         readonly swarms: { lists(url: string): boolean };
       }
     | undefined;
@@ -125,8 +129,14 @@ export class Symptoms {
     return (page.waiting?.swarms ?? this.rivulet).lists(file.url) ? undefined : file;
   }
 
+  /** A WebSocket that a CSP or a firewall blocks never closes. */
+  get isOffline(): boolean {
+    const { tracker } = this.rivulet.stats;
+    return tracker === "down" || (tracker === "connecting" && this.page.waiting?.presence.state === tracker);
+  }
+
   get #hasSymptom(): unknown {
-    const { peerBytes, uploadedBytes, originBytes, originReasons, tracker } = this.rivulet.stats;
+    const { peerBytes, uploadedBytes, originBytes, originReasons } = this.rivulet.stats;
     const { segment, advice } = pageNotes();
     // An error is on the console already.
     if (peerBytes + uploadedBytes > 0 || this.rivulet.error) return false;
@@ -134,7 +144,7 @@ export class Symptoms {
     if (this.hasFailure && this.page.hasPlayer && originBytes === 0) return true;
     if (!segment && !this.file && originBytes < LARGE_BYTES) return false;
     const hasIdlePeers = this.looksWithPeers > 1 && originBytes > 2 * (originReasons?.alone ?? 0);
-    return hasIdlePeers || tracker === "down" || this.problems[0] || this.page.waiting?.presence.hasOwnTab;
+    return hasIdlePeers || this.isOffline || this.problems[0] || this.page.waiting?.presence.hasOwnTab;
   }
 }
 

@@ -95,7 +95,7 @@ export function shortBuffer(): Advice {
   return {
     cause: "short-buffer",
     why: "The player is so close to the live edge that segments cannot wait for peers.",
-    fix: "Play at least three segments behind the edge: raise the player's live delay, or an MPD's suggestedPresentationDelay.",
+    fix: "Play 4 segments behind the edge: raise the player's live delay, or an MPD's suggestedPresentationDelay.",
   };
 }
 

@@ -48,7 +48,7 @@ export function serviceOff(folder = "URL"): Advice {
   return {
     cause: "service-off",
     why: "The segments have no hashes: the signaling server hashes no video, and there is no rivulet.json beside the playlist.",
-    fix: `Start the server with --origin-map ${folder}=FOLDER, or with --origins if it cannot read the files.`,
+    fix: `Start the server with --origin-map ${folder}=FOLDER, or with --origins ${originOf(folder)} if it cannot read the files.`,
   };
 }
 
@@ -57,7 +57,7 @@ export function notMapped(
   folder: string,
   { origins, mapped }: Pick<ManifestServiceInfo, "origins" | "mapped">,
 ): Advice {
-  const host = folder.split("/", 3).join("/");
+  const host = originOf(folder);
   return {
     cause: "not-mapped",
     why: `The signaling server hashes video of ${origins.join(", ")}, but this one is on ${host}.`,
@@ -83,4 +83,8 @@ export function serviceRefused(status: number, message = ""): Advice {
     why: `The segments have no hashes. The manifest service returned HTTP ${status}.`,
     fix: message,
   };
+}
+
+function originOf(url: string): string {
+  return url.split("/", 3).join("/");
 }

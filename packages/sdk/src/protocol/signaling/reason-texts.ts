@@ -15,8 +15,9 @@ export interface ReasonText {
   readonly files?: string;
 }
 
-export function byContent(video: string, files: string): Pick<ReasonText, "advice" | ContentKind> {
-  return { advice: `${video} ${files}`, video, files };
+/** For content of an unknown kind, the advice is that for both. */
+export function byContent(text: Required<Omit<ReasonText, "advice">>): ReasonText {
+  return { ...text, advice: `${text.video} ${text.files}` };
 }
 
 export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
@@ -41,35 +42,29 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
     advice:
       "One visitor has to fetch each piece first. If this share stays high, too few load the same URLs at the same time.",
   },
-  "too-early": {
+  "too-early": /* @__PURE__ */ byContent({
     label: "Needed too early",
     why: "The bytes were requested before peers could be asked for them.",
-    ...byContent(
-      "A player cannot wait at startup and after a seek. If this share stays high, let it buffer more.",
-      "Let files wait longer for peers with patienceMs, or request them later.",
-    ),
-  },
-  "too-slow": {
+    video: "A player cannot wait at startup and after a seek. If this share stays high, let it buffer more.",
+    files: "Let files wait longer for peers with patienceMs, or request them later.",
+  }),
+  "too-slow": /* @__PURE__ */ byContent({
     label: "Peers too slow",
     why: "Peers would have delivered too late.",
-    ...byContent(
-      "Let the player buffer more, or play further behind a live edge.",
-      "Raise maxSlowdown for files.",
-    ),
-  },
+    video: "Let the player buffer more, or play further behind a live edge.",
+    files: "Raise maxSlowdown for files.",
+  }),
   "too-small": {
     label: "Too small",
     why: "The files were too small to be worth a request to a peer.",
     advice: "Rivulet saves on large files and video; leave small ones to the HTTP cache.",
   },
-  "not-listed": {
+  "not-listed": /* @__PURE__ */ byContent({
     label: "Not listed",
     why: "There were no valid hashes for these bytes.",
-    ...byContent(
-      "Unless the video is excluded, `rivulet check --playlist` says why.",
-      "Generate the files' manifest again.",
-    ),
-  },
+    video: "Unless the video is excluded, `rivulet check --playlist` says why.",
+    files: "Generate the files' manifest again.",
+  }),
   "visitor-policy": {
     label: "Visitor's policy",
     why: "The visitor's consent, privacy signal, connection or CPU load ruled out peers.",
