@@ -132,6 +132,20 @@ test("the page leaves out what is zero or empty, except for the offload and the 
   assert.doesNotMatch((await texts(page, "dd, td")).join("|"), /–|(^|\|)0(?!\s%)/);
 });
 
+test("the page begins with the causes that open pages report, the most frequent first, and with no unknown one", async (t) => {
+  const server = await serve(t);
+  for (const cause of ["adapter-missing", "plain-video", "plain-video", "run this command"])
+    await report(server, "https://www.example", { cause } as ReportFields);
+  const { page } = await visit(t, server, "/status");
+  await page.locator("input[type=password]").fill(TOKEN);
+  await page.keyboard.press("Enter");
+  await shows(
+    page,
+    ".alerts + .causes li",
+    /^[^|]*plain video file.*4 of 8 viewers[^|]*\|[^|]*adapter.2 of 8 viewers[^|]*$/,
+  );
+});
+
 test("hostile names stay text, in a narrow window too, and their rows filter the page", async (t) => {
   const server = await serve(t);
   const title = `<img src=x onerror=alert(1)></script>&site=x"'${"W".repeat(140)}`;

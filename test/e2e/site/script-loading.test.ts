@@ -100,7 +100,7 @@ describe("rivulet.js", () => {
       tamperWith("rivulet-panel.js");
       assert.match(
         await open(start + tag(CHECKED), browser()),
-        /rivulet-engine\.js\S* did not load. Serve it unmodified/,
+        /rivulet-engine\.js\S* did not load. Copy .* unmodified/,
       );
       assert.equal(await opensPanel(), false);
       assertRight(stage, await fetchAll(viewer, ["a.bin"]));

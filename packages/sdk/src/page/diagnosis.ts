@@ -19,6 +19,7 @@ import { cannotConnect, refusal } from "../platform/tracker/connection.ts";
 import { checkWebRtc } from "../platform/webrtc/support.ts";
 import { nativePlayback } from "../protocol/advice/player-advice.ts";
 import { asProblem } from "../protocol/advice/problems.ts";
+import { blockedByCsp } from "../protocol/advice/server-advice.ts";
 import type { WelcomeMessage } from "../protocol/signaling/index.ts";
 import type { Obstacle } from "./obstacle.ts";
 
@@ -68,7 +69,7 @@ async function errorOf(obstacle: Obstacle, visit: BlockedVisit): Promise<Rivulet
     case "refused":
       return refusal(obstacle.message);
     case "cannot-connect":
-      return cannotConnect(visit.options.signal ?? "", obstacle.cause);
+      return socketError(visit.options, obstacle.cause);
     case "no-manifest":
       // If it loads this time, the engine can share.
       return (await manifestError(obstacle.manifest)) ?? void visit.wake();
@@ -84,6 +85,12 @@ async function errorOf(obstacle: Obstacle, visit: BlockedVisit): Promise<Rivulet
     default:
       return obstacle satisfies never;
   }
+}
+
+/** Where a CSP blocks a WebSocket, Firefox throws this error, and Chromium none. */
+function socketError({ signal = "" }: GivenOptions, cause: unknown): RivuletError {
+  if (Object(cause).name !== "NS_ERROR_CONTENT_BLOCKED") return cannotConnect(signal, cause);
+  return asProblem("signaling-refused", blockedByCsp(new URL(signal).origin), cause);
 }
 
 async function manifestError(url: string): Promise<RivuletError | undefined> {

@@ -81,7 +81,7 @@ export class ScriptLoader implements Loader {
         this.isWhole = true;
         return this.load("core" as Name);
       }
-      const message = `${href} did not load. Copy all rivulet*.js files into that folder, or set data-engine. If it is there, \`rivulet check\` finds the cause.`;
+      const message = `${href} did not load. Copy all rivulet*.js files there, unmodified, or set data-engine; allow them by CORS and in the CSP.`;
       throw new RivuletError("unsupported-browser", message, { cause });
     }
   }

@@ -277,6 +277,14 @@ export const MISTAKES: readonly Mistake[] = [
     fixed: () => ({ html: shaka(ATTACH_SHAKA), playlist: "index.mpd" }),
   },
   {
+    name: "no mistake that it knows, but a player that buffers too little",
+    html: GUIDE.replace(player(), player("maxMaxBufferLength: 0.4, maxBufferLength: 0.4")),
+    needsPeer: true,
+    says: /buffer more/,
+    never: /normal|patienceMs|Service Worker/,
+    check: false,
+  },
+  {
     name: "a loader that sends its own requests",
     html: withLoader("openAndSendXhr"),
     says: /sends its own requests.* only wrap its (\w+)\(\)/,
@@ -306,12 +314,14 @@ export const MISTAKES: readonly Mistake[] = [
   {
     name: "live DASH with the delay that ffmpeg suggests",
     ...dash(""),
+    // Without any, a segment now and then arrives from the peer in time.
+    cdnLatencyMs: 300,
     video: broadcastNoise,
     server: DOWNLOADING,
     needsPeer: true,
     says: /close to the live edge.* Play 4 segments behind/,
     cause: "short-buffer",
-    fixed: () => ({ ...BEHIND_EDGE, video: broadcastNoise, server: DOWNLOADING }),
+    fixed: () => ({ ...BEHIND_EDGE, cdnLatencyMs: 300, video: broadcastNoise, server: DOWNLOADING }),
   },
 ];
 

@@ -34,7 +34,7 @@ export function makeVideo(t: TestContext): string {
   const noise = "color=gray:s=128x72:r=5:d=180,noise=alls=60:allf=t";
   for (const args of [
     `-f lavfi -i ${noise} -c:v libx264 -preset ultrafast -pix_fmt yuv420p -g 10 -b:v 250k -movflags +faststart film.mp4`,
-    "-i film.mp4 -c copy -hls_time 2 -hls_playlist_type vod index.m3u8",
+    "-i film.mp4 -c copy -hls_time 2 -hls_playlist_type vod -hls_segment_filename media_%d.ts index.m3u8",
     "-i film.mp4 -c copy -seg_duration 2 index.mpd",
     "-i film.mp4 -c copy -t 30 clip.mp4",
   ])
@@ -55,6 +55,7 @@ export interface Setup {
   /** Makes the CDN's folder. */
   readonly video?: (t: TestContext) => Promise<string>;
   readonly playlist?: string;
+  readonly cdnLatencyMs?: number;
   readonly cors?: boolean;
   readonly csp?: string;
   /** Each response for the playlist has a session of its own in the segments' URLs. */
@@ -84,7 +85,11 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   const folder = temporaryFolder(t);
   for (const name of readdirSync(DIST).filter((one) => (setup.scripts ?? /^rivulet.*\.js$/).test(one)))
     copyFileSync(join(DIST, name), join(folder, name));
-  const cdn = await startTestOrigin({ mounts: { "/video/": video }, cors: setup.cors ?? true });
+  const cdn = await startTestOrigin({
+    mounts: { "/video/": video },
+    cors: setup.cors ?? true,
+    latencyMs: setup.cdnLatencyMs ?? 0,
+  });
   const site = await startTestOrigin({
     root: folder,
     ...(setup.game === "prepared" && { bytesPerSecond: 5e5 }),
@@ -155,10 +160,10 @@ function addSessions(cdn: TestOrigin, video: string, place: "name" | "query"): v
   const playlist = readFileSync(join(video, "index.m3u8"), "utf8");
   cdn.server.prependListener("request", (request) => {
     const id = randomInt(1e9, 2e9);
-    const named = place === "name" ? `media_w${id}_$1` : `index$1?viewer=${id}`;
+    const named = place === "name" ? `media_w${id}_$1` : `media_$1?viewer=${id}`;
     if (request.url === "/video/index.m3u8")
-      cdn.files.set(request.url, Buffer.from(playlist.replace(/^index(.*)/gm, named)));
-    request.url = request.url?.replace(/media_w\d+_/, "index");
+      cdn.files.set(request.url, Buffer.from(playlist.replace(/^media_(.*)/gm, named)));
+    request.url = request.url?.replace(/_w\d+/, "");
   });
 }
 

@@ -149,3 +149,20 @@ test("a message of another version, or with a wrong number or name, is ignored",
   ];
   for (const each of wrong) assert.equal(decodeAudienceMessage(each), undefined);
 });
+
+test("the causes of all processes are added up by site, for as long as pages report them", async (t) => {
+  const redis = await RedisServer.start();
+  const { start, expireCaches } = starter(t, { redisUrl: redis.url });
+  const [first, other] = [await start(), await start()];
+  t.after(() => redis.dispose());
+  for (const server of [first, other]) await untilKnows(server, 2);
+  const page = await pageOn(other.url, SITE, identity(1));
+  await report(page, { cause: "urls-differ" });
+  await report(await pageOn(first.url, SITE, identity(2)), { cause: "urls-differ" });
+  await report(await pageOn(other.url, "https://elsewhere.example", identity(3)), { cause: "plain-video" });
+  const causes = async () => (await first.status({ period: "hour", site: SITE })).causes;
+  assert.deepEqual(await causes(), { "urls-differ": 2 });
+  await report(page, { peerBytes: 1 });
+  expireCaches();
+  assert.deepEqual(await causes(), { "urls-differ": 1 });
+});

@@ -36,10 +36,14 @@ export async function checkPlayer(setup: Setup, hasPlaylist: boolean): Promise<F
   const hasPlayer =
     hasPlaylist || setup.html.all("script").some((one) => isOfPlayer(attributeOf(one, "src") ?? ""));
   const scripts = hasPlayer ? await readPageScripts(setup, isOfPlayer) : [];
-  if (scripts.some(({ code }) => ADAPTER_USE.test(code))) return undefined;
+  if (scripts.some(({ code, imported }) => ADAPTER_USE.test(code + imported))) return undefined;
   const namesStream = scripts.some(({ code }) => /\.(m3u8|mpd)\b|\bnew\s+Hls\b|\bvideojs\(/.test(code));
-  const element = namesStream ? undefined : elementMistake(setup);
-  const [first] = rankCauses({ found: element ? [element] : scriptMistakes(scripts, namesStream) });
+  // It shares what the browser plays itself.
+  const hasServiceWorker = (setup.site.worker ?? "off") !== "off";
+  const element = namesStream || hasServiceWorker ? undefined : elementMistake(setup);
+  const [first] = rankCauses({
+    found: element ? [element] : scriptMistakes(scripts, namesStream && !hasServiceWorker),
+  });
   return first && warning(first.why, first.fix);
 }
 
@@ -83,8 +87,8 @@ function createsHls(code: string): boolean {
 }
 
 /** A `<video>` that the browser loads itself. One without controls may be decoration, or be taken over by a player. */
-function elementMistake({ html, base, options, site }: Setup): Advice | undefined {
-  if (options.manifest || (site.worker ?? "off") !== "off") return undefined;
+function elementMistake({ html, base, options }: Setup): Advice | undefined {
+  if (options.manifest) return undefined;
   const isContent = (video: Element) => attributeOf(video, "controls") !== undefined;
   for (const video of html.all("video").filter(isContent)) {
     const sources = [video, ...html.all("source").filter(({ parentNode }) => parentNode === video)];

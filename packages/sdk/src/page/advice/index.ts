@@ -7,7 +7,7 @@ import { adviceOfProblem } from "../../protocol/advice/problems.ts";
 import { rankCauses } from "../../protocol/advice/rank.ts";
 import { inspectFile, inspectPlayer } from "./inspection.ts";
 import { Probes } from "./probes.ts";
-import { LOOKS_FOR_PEERS, type Symptoms } from "./symptoms.ts";
+import { isSharing, LOOKS_FOR_PEERS, type Symptoms } from "./symptoms.ts";
 
 export { VERSION as version } from "../../base/version.ts";
 
@@ -20,8 +20,9 @@ const said = new Set<string>();
 export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   const notes = pageNotes();
   const own = (await Promise.all([probe(symptoms), inspect(symptoms)])).flat();
-  const { peerBytes, uploadedBytes, peers, originReasons: originBytes } = symptoms.rivulet.stats;
-  if (peerBytes + uploadedBytes > 0) return [];
+  const { stats } = symptoms.rivulet;
+  const { peerBytes, uploadedBytes, peers, originReasons: originBytes } = stats;
+  if (isSharing(stats)) return [];
   const problems = symptoms.problems.filter(({ code }) => code !== "peers-unreachable" || peers.length === 0);
   const logged = [notes.advice, ...problems.map(adviceOfProblem)].filter((advice) => advice !== undefined);
   const found = [...logged, ...own.filter((advice) => advice !== undefined)];
@@ -29,13 +30,14 @@ export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   // A visitor's tabs are nothing for the owner to fix.
   notes.cause = CAUSES.find((name) => name === first?.cause && name !== "own-tabs");
   if (!first || logged.some(({ why, fix }) => (why + fix).includes(first.why))) return found;
-  const hasWaited = symptoms.looksWithPeers >= LOOKS_FOR_PEERS;
-  if (found.length > 0 || (hasWaited && said.size === 0 && REASONS_WITH_PEERS.test(first.cause))) say(first);
+  const isIdle = symptoms.looksWithPeers >= LOOKS_FOR_PEERS && peerBytes + uploadedBytes === 0;
+  if (found.length > 0 || (isIdle && said.size === 0 && REASONS_WITH_PEERS.test(first.cause)))
+    say(first, peerBytes > 0 ? "Little" : "Nothing");
   return found;
 }
 
-function say({ cause, why, fix }: Advice<string>): void {
-  if (!said.has(cause)) console.warn(`[rivulet] Nothing comes from peers (${cause}). ${why} ${fix}`);
+function say({ cause, why, fix }: Advice<string>, amount: string): void {
+  if (!said.has(cause)) console.warn(`[rivulet] ${amount} comes from peers (${cause}). ${why} ${fix}`);
   said.add(cause);
 }
 

@@ -51,7 +51,7 @@ export class Probes {
         // The server has only restarted.
         if (await opens(server + pathname)) return undefined;
         const body = await (await request(http + pathname))?.json().catch(() => undefined);
-        if (isBlocked) return blockedByCsp(`${server} and ${http}`);
+        if (isBlocked) return blockedByCsp(server);
         if (body?.code !== "upgrade-required") return serverUnreachable(server + pathname.replace(/\/$/, ""));
         return body.refusesOrigin ? originRefused(origin) : websocketRefused();
       } finally {

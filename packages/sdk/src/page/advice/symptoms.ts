@@ -136,16 +136,22 @@ export class Symptoms {
   }
 
   get #hasSymptom(): unknown {
-    const { peerBytes, uploadedBytes, originBytes, originReasons } = this.rivulet.stats;
+    const { stats, error } = this.rivulet;
+    const { originBytes, originReasons } = stats;
     const { segment, advice } = pageNotes();
     // An error is on the console already.
-    if (peerBytes + uploadedBytes > 0 || this.rivulet.error) return false;
+    if (isSharing(stats) || error) return false;
     if (advice || (this.video && !segment) || this.unlistedFile) return true;
     if (this.hasFailure && this.page.hasPlayer && originBytes === 0) return true;
     if (!segment && !this.file && originBytes < LARGE_BYTES) return false;
     const hasIdlePeers = this.looksWithPeers > 1 && originBytes > 2 * (originReasons?.alone ?? 0);
     return hasIdlePeers || this.isOffline || this.problems[0] || this.page.waiting?.presence.hasOwnTab;
   }
+}
+
+/** One lucky segment must not hide a mistake for the rest of the visit. */
+export function isSharing({ peerBytes, uploadedBytes, originBytes }: Rivulet["stats"]): boolean {
+  return peerBytes + uploadedBytes > originBytes / 10;
 }
 
 export function isBackground({ loop, controls }: HTMLVideoElement): boolean {

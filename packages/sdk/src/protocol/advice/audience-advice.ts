@@ -14,7 +14,10 @@ const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> 
   "websocket-refused": server.websocketRefused,
   "adapter-missing": player.adapterMissing,
   "adapter-too-early": player.adapterTooEarly,
-  "player-too-early": () => player.playerTooEarly("any defer or async"),
+  "player-too-early": () => ({
+    ...player.playerTooEarly(),
+    fix: "Put Rivulet's tags above the player's code, without defer or async.",
+  }),
   "unknown-player": player.unknownPlayer,
   "native-playback": player.nativePlayback,
   "player-bypass": () => player.playerBypass("The page's console names the setting that causes this."),

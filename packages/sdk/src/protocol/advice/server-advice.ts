@@ -11,11 +11,11 @@ export function noCors(host = "The video's host", page = "*", what = "the video"
   };
 }
 
-export function blockedByCsp(server = "the signaling server"): Advice {
+export function blockedByCsp(server = "wss://SERVER"): Advice {
   return {
     cause: "csp",
     why: "The page's Content Security Policy (CSP) blocks the signaling server.",
-    fix: `Add ${server} to its connect-src.`,
+    fix: `Add ${server} and ${server.replace(/^ws/, "http")} to its connect-src.`,
   };
 }
 

@@ -42,7 +42,7 @@ test("without a verdict the headline is the offload, and says what a verdict nee
     headline(["on"], SHARED, { outcome: "too-few", sentence: "Too few." }),
     /Collecting.*60 %.*Too few\.$/,
   );
-  assert.match(headline(["on"], {}), /Nothing has been loaded/);
+  assert.match(headline(["on"], {}), /Nothing has passed through Rivulet/);
   assert.match(headline(["off"], SHARED), /Peers are off \| Peers delivered 60 % of 1.00 kB\.$/);
 });
 

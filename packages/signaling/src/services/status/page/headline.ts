@@ -20,7 +20,7 @@ const VERDICTS: Partial<Record<Verdict["outcome"], Pick<Headline, "label" | "ton
 };
 
 const DATE = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
-const NOTHING = "Nothing has been loaded yet.";
+const NOTHING = "Nothing has passed through Rivulet yet.";
 
 export function headlineOf(status: AudienceStatus): Headline {
   const { verdict, totals, sites, selection } = status;
