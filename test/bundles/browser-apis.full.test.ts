@@ -65,6 +65,16 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^Uint8Array\.(from|to)Hex in node_modules\/@noble/, "only in a feature test"],
   [/^\?\.truncate in node_modules\/multiformats/, "an option of its hashers, not the browser's method"],
   [/^PerformanceResourceTiming\.transferSize in client\/bandwidth\//, "without it there is no estimate"],
+  [/\.responseStatus in page\/advice\//, "without it, only the browser names a CORS error"],
+  [/^Response\.json in page\/advice\/probes/, "the method of a response, not the static one"],
+  [
+    /^PerformanceResourceTiming\.transferSize in site\/early\/players/,
+    "only compared: undefined is not above 0",
+  ],
+  [
+    /^Readable(ByteStreamController|StreamBYOBRequest)\.\w+ in site\/early\/download/,
+    "falls back to a default stream",
+  ],
 ];
 
 const SAMPLE = `

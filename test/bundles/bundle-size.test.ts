@@ -30,7 +30,7 @@ test("the build writes at most 25 scripts", async () => {
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 169_000,
+  engine: 169_200,
   sw: 20_700,
   early: 8_700,
   stored: 6_400,

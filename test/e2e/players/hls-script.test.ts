@@ -5,6 +5,7 @@ import { fullTest } from "../../support/full.ts";
 import { versionsOf } from "../../support/older/versions.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { type RivuletWindow, segmentBytes, stats, waitForStats } from "../../support/pages/visit.ts";
+import { waitFor } from "../../support/wait-for.ts";
 import { type HlsStage, mediaBytes, openHlsStage } from "./support/hls-stage.ts";
 import { mediaFiles, mediaPlaylists } from "./support/player-page-media.ts";
 
@@ -146,8 +147,9 @@ for (const { title, folder } of versionsOf("hls.js"))
       putPage("/early.html", [rivulet(), rivuletHls, hls]);
       const viewer = await stage.open("/early.html");
       assert.deepEqual(await outcome(viewer), { ended: true, errors: [] });
+      await waitFor(() => ours(viewer).length > 0);
       assert.equal(ours(viewer).length, 1, ours(viewer).join("\n"));
-      assert.match(ours(viewer)[0] ?? "", /bad-option.*window\.Hls.*after hls\.js/);
+      assert.match(ours(viewer)[0] ?? "", /adapter-too-early.*after hls\.js/);
       const { peerBytes, storeBytes } = await stats(viewer);
       assert.equal(peerBytes + storeBytes, 0);
       assert.equal(
