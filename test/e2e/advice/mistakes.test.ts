@@ -3,6 +3,7 @@ import { type TestContext, test } from "node:test";
 import type { RivuletStats } from "#sdk/client/stats/statistics.ts";
 import { IN_PARALLEL, launchChromium } from "#test/support/chromium.ts";
 import { casesOf } from "#test/support/full.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { HARMLESS, MISTAKES, type Mistake } from "./support/mistakes.ts";
 import {
@@ -17,6 +18,7 @@ import {
   RIVULET,
   type Setup,
   VIDEO,
+  type Visitor,
 } from "./support/owner-site.ts";
 
 type Shared = Parameters<typeof openSite>[1];
@@ -100,7 +102,7 @@ async function assertShares(t: TestContext, shared: Shared, setup: Setup): Promi
   const site = await openSite(t, shared, setup);
   const first = await site.visit();
   await hasPlayed(first, 2);
-  const second = await site.visit();
+  const second = await (setup.session ? visitWithFullBuffer(site, first) : site.visit());
   const stats = () =>
     second.page.evaluate("(window.rivulet ?? Rivulet.current).stats") as Promise<RivuletStats>;
   await waitFor(stats, {
@@ -109,4 +111,26 @@ async function assertShares(t: TestContext, shared: Shared, setup: Setup): Promi
     otherwise: "Nothing came from the peer",
   });
   assert.deepEqual([...first.lines(), ...second.lines(), ...(await site.check())], []);
+}
+
+/** On a busy machine, a peer's segments are late for a short buffer, and with `--origins` a few late ones pause hashing. */
+async function visitWithFullBuffer(
+  { site, visit }: Awaited<ReturnType<typeof openSite>>,
+  first: Visitor,
+): Promise<Visitor> {
+  const until = ({ page }: Visitor, code: string) =>
+    waitFor(() => page.evaluate(code), { seconds: 60, otherwise: code });
+  const buffer = (viewer: Visitor, seconds: number) =>
+    until(
+      viewer,
+      `hls.media.pause(), hls.config.maxBufferLength = hls.config.maxMaxBufferLength = ${seconds}, hls.mainForwardBufferInfo.len >= ${seconds}`,
+    );
+  await buffer(first, 70);
+  const release = holdResponses(site, "/rivulet-viewer.js");
+  const second = await visit();
+  await hasPlayed(second, 0.2);
+  await buffer(second, 34).finally(release);
+  await until(second, "Rivulet.current.stats.peers.length");
+  await buffer(second, 60);
+  return second;
 }

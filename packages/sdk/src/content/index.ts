@@ -39,6 +39,7 @@ export {
   MAX_SEGMENT_QUERY_BYTES,
   MAX_WANTED_SEGMENTS,
   type NamedSegment,
+  PAUSED_HEADER,
   placeOf,
   type SegmentPlace,
   type SegmentQuery,

@@ -69,6 +69,8 @@ export const NAMED_SEGMENTS = 6;
 export const TICKET_HEADER = "rivulet-ticket";
 /** Of a response without hashes, to a viewer whose URLs differ from those of others: the flags that would fix that. */
 export const IGNORE_HEADER = "rivulet-ignore";
+/** Of a response without hashes, while the download budget allows no download for this viewer. */
+export const PAUSED_HEADER = "rivulet-paused";
 export const MAX_FIRST_SEGMENTS = 4;
 export const MAX_WANTED_SEGMENTS = 8;
 export const MAX_LOADED_FILES = 1024;

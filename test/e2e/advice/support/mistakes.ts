@@ -222,6 +222,14 @@ export const MISTAKES: readonly Mistake[] = [
     fixed: (pattern) => ({ session: "name", server: { manifestIgnorePath: [pattern] } }),
   },
   {
+    name: "a download budget that is spent",
+    server: DOWNLOADING,
+    isBudgetSpent: true,
+    needsPeer: true,
+    says: /has paused hashing.* with --origin-map/,
+    cause: "hashing-paused",
+  },
+  {
     name: "a large file without hashes",
     html: RIVULET + GAME,
     game: "as it is",
@@ -277,10 +285,20 @@ export const MISTAKES: readonly Mistake[] = [
     fixed: () => ({ html: shaka(ATTACH_SHAKA), playlist: "index.mpd" }),
   },
   {
-    name: "no mistake that it knows, but a player that buffers too little",
+    name: "no mistake in the set-up, but viewers at different positions",
+    html: GUIDE.replace(player(), player('startPosition: location.hash === "#1" ? 0 : 120')),
+    needsPeer: true,
+    // The larger of the two reasons, which depends on how soon the peer has connected.
+    says: /No connected peer had these bytes|before peers could be asked/,
+    never: /normal|patienceMs|Service Worker/,
+    check: false,
+  },
+  {
+    name: "a player that buffers too little",
     html: GUIDE.replace(player(), player("maxMaxBufferLength: 0.4, maxBufferLength: 0.4")),
     needsPeer: true,
-    says: /buffer more/,
+    says: /buffers so little.* Let it buffer 4 segments/,
+    cause: "short-buffer",
     never: /normal|patienceMs|Service Worker/,
     check: false,
   },

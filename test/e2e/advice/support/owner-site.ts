@@ -8,7 +8,7 @@ import type { Browser, BrowserContext, Page } from "puppeteer-core";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { runCli } from "#test/support/cli/run-cli.ts";
 import { watchedPage } from "#test/support/pages/watched-page.ts";
-import { keptLog, runningServer } from "#test/support/signaling/running-server.ts";
+import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { root } from "../../../../scripts/root.mjs";
@@ -67,6 +67,8 @@ export interface Setup {
   readonly isOneBrowser?: boolean;
   /** The site has the large file `game.data`, and no video. */
   readonly game?: "as it is" | "prepared";
+  /** Earlier viewers have had the server download segments, and saved nothing. */
+  readonly isBudgetSpent?: boolean;
   readonly policy?: object;
   readonly isServerStopped?: boolean;
 }
@@ -118,6 +120,7 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   writeFileSync(join(folder, "index.html"), local(html).replaceAll("SIGNAL", server.url));
   if (setup.game) writeFileSync(join(folder, "game.data"), randomBytes(8e6));
   if (setup.game === "prepared") await runCli(["prepare", folder, "--signal", server.url]);
+  if (setup.isBudgetSpent) await spendBudget(httpUrl(server, "/segments"), `${cdn.url}/video`);
   if (setup.isServerStopped) await server.close();
   const url = `${site.url.replace("127.0.0.1", setup.host ?? "127.0.0.1")}/`;
 
@@ -137,7 +140,7 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
         : await shared.browser.createBrowserContext();
       const { page, consoleLines } = await watchedPage(context);
       opened.push(isOrdinary ? page : context);
-      await page.goto(url, { timeout: 60_000 });
+      await page.goto(`${url}#${opened.length}`, { timeout: 60_000 });
       return { page, lines: () => consoleLines.filter((line) => line.startsWith("[rivulet]")) };
     },
     /** The failures and warnings of `rivulet check`. */
@@ -154,6 +157,15 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
       return stdout.split("\n").filter((line) => /^(failed|warning) /.test(line));
     },
   };
+}
+
+async function spendBudget(route: string, folder: string): Promise<void> {
+  for (let number = 80; number < 88; number++)
+    for (const viewer of ["one", "two"]) {
+      const wanted = [{ url: `${folder}/media_${number}.ts` }];
+      const body = JSON.stringify({ viewer, connected: true, waiting: true, wanted, loaded: [] });
+      await (await fetch(`${route}?playlist=${folder}/index.m3u8`, { method: "POST", body })).text();
+    }
 }
 
 function addSessions(cdn: TestOrigin, video: string, place: "name" | "query"): void {

@@ -72,7 +72,7 @@ export async function checkPlaylist(setup: Setup, given: string): Promise<Found<
         "To share them, package it without availabilityTimeComplete and availabilityTimeOffset, and play 4 segments behind the live edge. Or use LL-HLS.",
       )
     : next.hasShortDelay && !(await setsLiveDelay(setup))
-      ? warning(shortBuffer().why, shortBuffer().fix)
+      ? warning(shortBuffer(true).why, shortBuffer(true).fix)
       : ok(`${format}; loaded the segment ${url}`);
   return { ...finding, value: { playlist, segment, isLive: next.isLive === true, response } };
 }

@@ -5,10 +5,10 @@ import { serviceUrl } from "../../client/segments/service-offer.ts";
 import { notHashed } from "../../client/segments/unlisted.ts";
 import { findOrigin } from "../../content/origin-patterns.ts";
 import { parseSegmentList, type SegmentList } from "../../content/segment-list.ts";
-import type { SegmentQuery } from "../../content/segment-query.ts";
+import { PAUSED_HEADER, type SegmentQuery } from "../../content/segment-query.ts";
 import { canonicalUrl, withoutSession } from "../../content/stream-urls.ts";
 import { urlDifference } from "../../content/url-difference.ts";
-import { urlsDiffer } from "../../protocol/advice/server-advice.ts";
+import { hashingPaused, urlsDiffer } from "../../protocol/advice/server-advice.ts";
 import type { ManifestServiceInfo, WelcomeMessage } from "../../protocol/signaling/index.ts";
 import { bounded } from "./bounded.ts";
 import {
@@ -20,6 +20,7 @@ import {
   ok,
   optional,
   skipped,
+  stop,
   warning,
 } from "./checklist.ts";
 import { hasPieces, sampleFile } from "./file-sample.ts";
@@ -144,5 +145,6 @@ async function requestList(
   });
   if (missingAs(response))
     fail(`${route} returned ${missingAs(response)}.`, "Let your proxy forward /segments.");
+  if (response.headers.has(PAUSED_HEADER)) stop(warning(hashingPaused().why, hashingPaused().fix));
   return parseSegmentList(response.body.toString());
 }

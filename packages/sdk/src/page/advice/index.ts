@@ -61,9 +61,9 @@ async function inspect(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
   const { segment, advice } = pageNotes();
   if (!segment) return advice ? [] : [inspectPlayer(symptoms), await inspectFile(symptoms)];
   const { page, looksWithPeers } = symptoms;
-  const { live, dueInMs = 0, durationMs = 0 } = segment.playback ?? {};
+  const { live = false, durationMs = 0, targetMs = durationMs } = segment.playback ?? {};
   return [
-    live && dueInMs < durationMs && looksWithPeers >= LOOKS_FOR_PEERS ? shortBuffer() : undefined,
+    targetMs < durationMs && looksWithPeers >= LOOKS_FOR_PEERS ? shortBuffer(live) : undefined,
     // All pages of a site meet in the swarm of its manifest, whatever they play.
     page.waiting?.presence.hasOwnTab && !page.options.manifest ? ownTabs() : undefined,
   ];

@@ -3,12 +3,13 @@ import type { GivenOptions } from "../../client/options.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import { playlistOrFolder } from "../../client/segments/canonical-names.ts";
 import { serviceUrl } from "../../client/segments/service-offer.ts";
-import { IGNORE_HEADER, type SegmentQuery } from "../../content/segment-query.ts";
+import { IGNORE_HEADER, PAUSED_HEADER, type SegmentQuery } from "../../content/segment-query.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import {
   blockedByCsp,
+  hashingPaused,
   noCors,
   originRefused,
   serverUnreachable,
@@ -17,6 +18,7 @@ import {
   websocketRefused,
 } from "../../protocol/advice/server-advice.ts";
 import { streamRequests } from "./inspection.ts";
+import { LOOKS_FOR_PEERS } from "./symptoms.ts";
 
 const TIMEOUT_MS = 4 * second;
 
@@ -82,6 +84,8 @@ export class Probes {
       );
       const flags = response?.headers.get(IGNORE_HEADER);
       if (flags) return urlsDiffer(flags);
+      // A short buffer may be behind it, which only the last look judges.
+      if (round === LOOKS_FOR_PEERS && response?.headers.has(PAUSED_HEADER)) return hashingPaused();
       if (!response || response.ok) return undefined;
       const { code, message } = await response.json();
       return code === "resource-excluded" ? undefined : serviceRefused(response.status, message);

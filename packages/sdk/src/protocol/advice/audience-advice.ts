@@ -32,6 +32,7 @@ const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> 
   "file-unlisted": player.fileUnlisted,
   "peers-unreachable": () => ({ why: REASON_TEXTS["no-route"].why, fix: REASON_TEXTS["no-route"].advice }),
   "short-buffer": player.shortBuffer,
+  "hashing-paused": server.hashingPaused,
   "own-tabs": player.ownTabs,
 };
 

@@ -23,6 +23,7 @@ export const CAUSES = [
   "file-unlisted",
   "peers-unreachable",
   "short-buffer",
+  "hashing-paused",
   "own-tabs",
 ] as const;
 export type CauseName = (typeof CAUSES)[number];

@@ -91,11 +91,13 @@ export function fileUnlisted(url = "a large file"): Advice {
   };
 }
 
-export function shortBuffer(): Advice {
+export function shortBuffer(isLive = false): Advice {
   return {
     cause: "short-buffer",
-    why: "The player is so close to the live edge that segments cannot wait for peers.",
-    fix: "Play 4 segments behind the edge: raise the player's live delay, or an MPD's suggestedPresentationDelay.",
+    why: `The player ${isLive ? "is so close to the live edge" : "buffers so little"} that segments cannot wait for peers.`,
+    fix: isLive
+      ? "Play 4 segments behind the edge: raise the player's live delay, or an MPD's suggestedPresentationDelay."
+      : "Let it buffer 4 segments or more.",
   };
 }
 

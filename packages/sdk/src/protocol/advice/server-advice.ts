@@ -85,6 +85,14 @@ export function serviceRefused(status: number, message = ""): Advice {
   };
 }
 
+export function hashingPaused(): Advice {
+  return {
+    cause: "hashing-paused",
+    why: "The signaling server has paused hashing this video, because its downloads cost more than peers saved.",
+    fix: "Let it read the files with --origin-map, which costs no downloads.",
+  };
+}
+
 function originOf(url: string): string {
   return url.split("/", 3).join("/");
 }

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { IGNORE_HEADER, LINKS_TYPE, TICKET_HEADER } from "@rivulet/sdk/content";
+import { IGNORE_HEADER, LINKS_TYPE, PAUSED_HEADER, TICKET_HEADER } from "@rivulet/sdk/content";
 import type { PageOriginList } from "../../config/page-origin.ts";
 import { type Failure, failed, statusOf } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
@@ -34,7 +34,7 @@ export function corsHeaders(pages: PageOriginList, origin: string | undefined): 
 }
 
 const ALWAYS = {
-  "access-control-expose-headers": `${SIGNATURE_HEADER}, ${LEFT_OUT_HEADER}, ${TICKET_HEADER}, ${IGNORE_HEADER}, retry-after`,
+  "access-control-expose-headers": `${SIGNATURE_HEADER}, ${LEFT_OUT_HEADER}, ${TICKET_HEADER}, ${IGNORE_HEADER}, ${PAUSED_HEADER}, retry-after`,
   "cross-origin-resource-policy": "cross-origin",
   "x-content-type-options": "nosniff",
 };
@@ -68,9 +68,14 @@ export function listResponse(
   return { status: 200, headers, body: bytes };
 }
 
-/** `flags`: see `ViewerUrls`. */
-export function withAdvice(response: ManifestResponse, flags: string | undefined): ManifestResponse {
-  return flags ? { ...response, headers: { ...response.headers, [IGNORE_HEADER]: flags } } : response;
+/** Says why a response has no hashes. `flags`: see `ViewerUrls`. */
+export function withAdvice(
+  response: ManifestResponse,
+  flags: string | undefined,
+  isPaused = false,
+): ManifestResponse {
+  const advice = { ...(flags && { [IGNORE_HEADER]: flags }), ...(isPaused && { [PAUSED_HEADER]: "1" }) };
+  return { ...response, headers: { ...response.headers, ...advice } };
 }
 
 /** The chain entries that an Accept header requests; undefined when it requests none. */

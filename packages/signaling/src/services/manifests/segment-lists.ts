@@ -49,6 +49,8 @@ interface SegmentListsParts extends CommonParts {
 interface Listed {
   readonly list: SealedManifest;
   readonly isEmpty: boolean;
+  /** It is empty, and the download budget is spent. */
+  readonly isPaused: boolean;
   /** See `Tickets`. */
   readonly ticket: string | undefined;
 }
@@ -70,6 +72,7 @@ interface Call {
   /** What the response lists, as far as the origin has confirmed it by then. */
   items: readonly Item[];
   isLive: boolean;
+  isWithinBudget?: () => boolean;
   /** Set if the client says that it plays a live stream. */
   readonly viewing: Viewing | undefined;
   /** The segment that a player waits for, while it is looked up. */
@@ -116,10 +119,12 @@ export class SegmentLists {
     const ticket = slot && viewing && liveTracks.ticketFor(viewing, slot);
     const why = slot && viewing && !ticket && playlists.whyUseless(viewing);
     if (why && segments[0]) problems.unpushed(segments[0].url, why);
+    const isEmpty = segments.length === 0;
     const text = formatSegmentList({ isLive: call.isLive, segments });
     return {
       list: ensure(this.#sealed, text, () => signer.seal(text)),
-      isEmpty: segments.length === 0,
+      isEmpty,
+      isPaused: isEmpty && call.isWithinBudget?.() === false,
       ticket,
     };
   }
@@ -165,6 +170,8 @@ export class SegmentLists {
       );
     const [next] = wanted;
     if (next && waiting) budget.requested(viewer, next);
+    if (next && waiting && !origins.mapped(next.url))
+      call.isWithinBudget = () => budget.isWithinLimit(viewer, next);
     // Its download pays if it opens the way to the next segment.
     const isUseful = () => !!next && (next.mayDownload?.() || (waiting === true && digests.has(next)));
     const own = check && {

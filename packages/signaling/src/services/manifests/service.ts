@@ -238,7 +238,7 @@ export class ManifestService implements Service {
     const found = await lists.listOf(request, { ...page, charge, chargePlaylist, session });
     const hasNoHashes = request.type === "named" && request.waiting && ("type" in found || found.isEmpty);
     const flags = hasNoHashes ? viewerUrls.advise(request, page.address) : undefined;
-    if (!("type" in found)) return withAdvice(listResponse(found.list, found.ticket), flags);
+    if (!("type" in found)) return withAdvice(listResponse(found.list, found.ticket), flags, found.isPaused);
     if (!flags || (found.code !== "origin-map-mismatch" && !isMissing(found))) return found;
     // The map is right: no folder has a file for each viewer.
     const { why, fix } = urlsDiffer(flags);
