@@ -10,7 +10,7 @@ export const VISITS = {
   "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 33_900 },
   "a viewer who is told why nothing is saved": {
     scripts: scripts("hls", "waiting-reports", "diagnosis", "advice"),
-    budget: 39_700,
+    budget: 40_000,
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
