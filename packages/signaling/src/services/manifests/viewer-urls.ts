@@ -35,10 +35,14 @@ export class ViewerUrls {
   note(request: NamedRequest, address: string): void {
     const { canonical, origins } = this.#parts;
     const { first, check, title, playlist } = request;
-    for (const { url, root } of check && !check.optional ? [...first, check] : first) {
+    const segments = check && !check.optional ? [...first, check] : first;
+    if (segments.length === 0) return;
+    const stream = title ?? withoutSession(canonical(playlist.href));
+    const viewer = viewerOf(request, address);
+    for (const { url, root } of segments) {
       if (origins.check(url).type === "failed") continue;
-      const key = keyFor(title ?? withoutSession(canonical(playlist.href)), root);
-      const own = { viewer: viewerOf(request, address), name: withoutSession(canonical(url.href)) };
+      const key = keyFor(stream, root);
+      const own = { viewer, name: withoutSession(canonical(url.href)) };
       const other = this.#samples.get(key);
       if (!other) this.#samples.set(key, own);
       else if (other.viewer !== own.viewer && other.name !== own.name) this.#compare(own, other, root);
