@@ -13,6 +13,7 @@ import { pageRound } from "./support/internet/page-round.ts";
 import { unmetRequirement } from "./support/internet/requirements.ts";
 import { InternetStage, type Measurements } from "./support/internet/stage.ts";
 import { abandonRound, liveRound, vodRound } from "./support/internet/video-rounds.ts";
+import { DESKTOP, PHONE, playbackRound, startRound } from "./support/internet/visitor-cost-rounds.ts";
 import { weakRound } from "./support/internet/weak-round.ts";
 import { enterNamespaces } from "./support/namespaces.ts";
 import { medianAndRange, metric, printTable, rounded } from "./support/results.ts";
@@ -85,6 +86,11 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
   abandon: {
     abandon: (stage) => abandonRound(stage, "mapped", durationMs),
     plainAbandon: (stage) => abandonRound(stage, "plain", durationMs),
+  },
+  visitor: {
+    desktopStart: (stage) => startRound(stage, DESKTOP),
+    phoneStart: (stage) => startRound(stage, PHONE),
+    playback: playbackRound,
   },
 };
 

@@ -82,7 +82,7 @@ function mayRunWebTorrent() {
 }
 
 function mayRunP2pMediaLoader() {
-  return args.some((argument) => /p2pml|evening|full-origin/.test(argument));
+  return args.some((argument) => /p2pml|evening|full-origin|visitor/.test(argument));
 }
 
 function describe(file) {

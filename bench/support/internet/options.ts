@@ -14,6 +14,7 @@ const SCENARIOS = [
   "evening",
   "full-origin",
   "abandon",
+  "visitor",
 ] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 const CDNS = ["other", "same"] as const;

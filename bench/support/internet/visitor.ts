@@ -9,6 +9,8 @@ import { watchedPage } from "../../../test/support/pages/watched-page.ts";
 import { type Home, PUBLIC_RANGE } from "./network.ts";
 import { SITE_URL, type Site } from "./site.ts";
 
+const PROFILE_OPTION = "--user-data-dir=";
+
 /** A tab with an empty cache and store. */
 export interface Tab {
   readonly page: Page;
@@ -57,6 +59,17 @@ export class Visitor {
       ],
     });
     return new Visitor(home, browser);
+  }
+
+  /** Of the browser's first process. */
+  get pid(): number {
+    return this.#browser.process()?.pid ?? 0;
+  }
+
+  /** The folder of the browser's profile, which Puppeteer has made. */
+  get profile(): string {
+    const option = this.#browser.process()?.spawnargs.find((argument) => argument.startsWith(PROFILE_OPTION));
+    return option?.slice(PROFILE_OPTION.length) ?? "";
   }
 
   /** A tab of the browser's profile, whose HTTP cache is on disk. That of `newTab` is in memory, and refuses large files. */
