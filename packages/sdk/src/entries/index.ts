@@ -25,24 +25,24 @@ import { WHOLE_BUNDLE } from "./whole-bundle.ts";
 
 export * from "./common-exports.ts";
 
+interface SymptomWatch {
+  onPlayer(): void;
+  stop(): void;
+}
+
+/** A private field would make the class's type incompatible with that of `rivulet-engine.js`. */
+const watches = new WeakMap<Client, SymptomWatch>();
+
 /** Fetches listed files from peers, verified by hash, and falls back to the origin. */
 export class Rivulet extends Client {
-  readonly #destroyed = new AbortController();
-  readonly #page: { readonly options: GivenOptions; hasPlayer: boolean };
-  readonly #symptoms: Symptoms | undefined;
-
   /** Never throws: a bad option rejects `ready` and emits `problem`. */
   constructor(options: GivenOptions, environment?: Environment) {
     super(options, environment, {
       ...WHOLE_BUNDLE,
       extension: async (name) => ({ chain, ipfs, network })[name],
     });
-    this.#page = { options, hasPlayer: false };
     if (!environment && globalThis.document && webRtcSupported())
-      this.#symptoms = new Symptoms(this, this.#page, {
-        load: async () => advice,
-        signal: this.#destroyed.signal,
-      });
+      watches.set(this, watchSymptoms(this, options));
   }
 
   override fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
@@ -51,23 +51,31 @@ export class Rivulet extends Client {
         url: isInstance(input, Request) ? input.url : String(input),
         playback: init.playback,
       };
-      this.#onPlayer();
+      watches.get(this)?.onPlayer();
     }
     return super.fetch(input, init);
   }
 
   override measure(media: HTMLMediaElement, player?: PlayerState): void {
     super.measure(media, player);
-    this.#onPlayer();
+    watches.get(this)?.onPlayer();
   }
 
   override destroy(): Promise<void> {
-    this.#destroyed.abort();
+    watches.get(this)?.stop();
     return super.destroy();
   }
+}
 
-  #onPlayer(): void {
-    this.#page.hasPlayer = true;
-    this.#symptoms?.lookSoon();
-  }
+function watchSymptoms(rivulet: Client, options: GivenOptions): SymptomWatch {
+  const stopped = new AbortController();
+  const page = { options, hasPlayer: false };
+  const symptoms = new Symptoms(rivulet, page, { load: async () => advice, signal: stopped.signal });
+  return {
+    onPlayer() {
+      page.hasPlayer = true;
+      symptoms.lookSoon();
+    },
+    stop: () => stopped.abort(),
+  };
 }
