@@ -136,8 +136,8 @@ export function rivuletShaka(
   schemePlugin.attach();
   engine.registerRequestFilter(onRequest);
   engine.registerResponseFilter(onResponse);
-  // Also for `detach`, `destroy` and the next `load`.
-  player.addEventListener?.("unloading", pausePrefetch);
+  // Also for `detach`, `destroy` and the next `load`. Shaka's method throws for a player in Vue's reactive state.
+  guarded.guard(() => player.addEventListener?.("unloading", pausePrefetch));
   ATTACHED.set(engine, true);
   return () => {
     if (!isAttached) return;
