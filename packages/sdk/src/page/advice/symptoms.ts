@@ -49,8 +49,6 @@ export class Symptoms {
   declare readonly rivulet: Pick<Rivulet, "stats" | "error" | "lists" | "lookUp" | "on">;
   declare readonly page: ObservedPage;
   readonly problems: Problem[] = [];
-  /** Plays from a `MediaSource`. */
-  declare video: HTMLVideoElement | undefined;
   declare file: { readonly url: string; readonly isVideo?: boolean } | undefined;
   /** A request of a script has failed without a status. */
   declare hasFailure: boolean | undefined;
@@ -58,6 +56,8 @@ export class Symptoms {
   readonly #load: () => Promise<AdviceScript>;
   readonly #signal: AbortSignal;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  /** Weak, because the element's listeners would keep a destroyed player in memory. */
+  #video: WeakRef<HTMLVideoElement> | undefined;
 
   constructor(
     rivulet: Symptoms["rivulet"],
@@ -96,7 +96,7 @@ export class Symptoms {
   played(video: HTMLVideoElement): void {
     const { currentSrc: url } = video;
     if (video.paused || !video.videoWidth || isBackground(video)) return;
-    if (url.startsWith("blob:")) this.video = video;
+    if (url.startsWith("blob:")) this.#video = new WeakRef(video);
     else if (url.startsWith("http") && (video.controls || video.duration > MAX_ADVERT))
       this.file = { url, isVideo: true };
     this.lookSoon();
@@ -120,6 +120,11 @@ export class Symptoms {
     return this.#load()
       .then((script) => script.advise(this))
       .catch(() => []);
+  }
+
+  /** The latest one that has played from a `MediaSource`. */
+  get video(): HTMLVideoElement | undefined {
+    return this.#video?.deref();
   }
 
   /** The large file, unless it has hashes or is excluded. Beside a player, it is a poster or an advert. */
