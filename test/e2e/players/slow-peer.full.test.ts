@@ -16,19 +16,27 @@ import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 const SLOW = 'data-upload-bytes-per-second="32768"';
 const LIVE_DELAY_SECONDS = 10;
 
-/** `target`: the player's default buffer target, s. `play` has `url`, `video` and, unless it is the plain player, `rivulet`. */
+/**
+ * `target`: the player's default buffer target, s. `play` has `url`, `video` and, unless it is the plain player, `rivulet`.
+ * A player that polls a playlist sets `window.playlistEnd`.
+ */
 const PLAYERS = {
   "hls.js": {
     scripts: ["hls.js/dist/hls.min.js", "rivulet-hls.js"],
     playlist: "master.m3u8",
     target: 30,
-    play: "const hls = new Hls(); hls.loadSource(url); hls.attachMedia(video);",
+    play: `const hls = new Hls();
+      hls.loadSource(url);
+      hls.attachMedia(video);
+      window.playlistEnd = () => hls.latestLevelDetails.edge;`,
   },
   "Video.js": {
     scripts: ["video.js/dist/video.min.js", "rivulet-videojs.js"],
     playlist: "master.m3u8",
     target: 30,
-    play: "videojs(video, { html5: { vhs: { overrideNative: true } } }).src(url);",
+    play: `const player = videojs(video, { html5: { vhs: { overrideNative: true } } });
+      player.src(url);
+      window.playlistEnd = () => player.seekable().end(0);`,
   },
   "Shaka Player": {
     scripts: ["shaka-player/dist/shaka-player.compiled.js"],
@@ -52,12 +60,19 @@ const PLAYERS = {
 };
 type Player = (typeof PLAYERS)[keyof typeof PLAYERS];
 
-/** Notes `[seconds played, seconds buffered]` in `window.samples`. */
+/** In seconds. `lead`: the end of the player's playlist, minus the clock. */
+type Sample = [played: number, buffered: number, lead: number];
+
+/** Notes them in `window.samples`. */
 const SAMPLE = `window.samples = [];
   video.ontimeupdate = () => {
     const { buffered, played, currentTime } = video;
-    if (buffered.length > 0 && played.length > 0)
-      samples.push([currentTime - played.start(played.length - 1), buffered.end(buffered.length - 1) - currentTime]);
+    if (buffered.length === 0 || played.length === 0) return;
+    samples.push([
+      currentTime - played.start(played.length - 1),
+      buffered.end(buffered.length - 1) - currentTime,
+      window.playlistEnd ? playlistEnd() - performance.now() / 1000 : 0,
+    ]);
   };`;
 
 async function openSite(t: TestContext, { scripts, playlist, play }: Player, isLive: boolean) {
@@ -85,9 +100,9 @@ async function openSite(t: TestContext, { scripts, playlist, play }: Player, isL
   };
 }
 
-async function samplesOf({ page }: Viewer, seconds: number): Promise<[played: number, buffered: number][]> {
+async function samplesOf({ page }: Viewer, seconds: number): Promise<Sample[]> {
   await waitFor(() => page.evaluate(`window.samples?.at(-1)?.[0] > ${seconds}`), { seconds: 120 });
-  return page.evaluate("samples") as Promise<[number, number][]>;
+  return page.evaluate("samples") as Promise<Sample[]>;
 }
 
 for (const [name, player] of Object.entries(PLAYERS)) {
@@ -116,13 +131,16 @@ for (const [name, player] of Object.entries(PLAYERS)) {
     await waitForStats(viewer, ({ peers }) => peers.length === 1);
     const meanBetween = async (from: number, to: number) => {
       const samples = (await samplesOf(viewer, to)).filter(([played]) => played > from && played < to);
-      return samples.reduce((sum, [, buffered]) => sum + buffered, 0) / samples.length;
+      const mean = (at: 1 | 2) => samples.reduce((sum, sample) => sum + sample[at], 0) / samples.length;
+      return { buffered: mean(1), lead: mean(2) };
     };
-    const withPeer = await meanBetween(10, 34);
+    const { buffered: withPeer, lead } = await meanBetween(10, 34);
     const { peerBytes } = await stats(viewer);
     // Another page would have another latency. Alone, this one loads its segments as the plain player does.
     await peer.page.close();
-    const without = await meanBetween(40, 48);
+    const alone = await meanBetween(40, 48);
+    // A player's polls drift against the packager, which changes its buffer by up to a segment.
+    const without = alone.buffered - (alone.lead - lead);
     t.diagnostic(`${withPeer} s buffered, alone ${without} s; ${peerBytes} bytes from the peer`);
     assert.ok(withPeer >= 0.6 * without);
   });
