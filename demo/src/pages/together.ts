@@ -114,7 +114,7 @@ function showEnd(error: unknown): void {
   const trouble = roomTrouble(error);
   const retry = button("Try again", { kind: "primary" }, () => location.reload());
   const card = troubleCard(trouble, ...(trouble.code === "bad-link" ? [] : [retry]), newRoom);
-  pageElement("main").replaceChildren(card);
+  pageElement("main").replaceChildren(html("h1", { class: "unseen" }, "Watch together"), card);
   card.querySelector("h2")?.focus();
   markDemo("failed");
 }

@@ -196,14 +196,14 @@ describe("the demo's page for watching together", () => {
 
   fullTest("says that a link is bad, and that a room is full", async () => {
     const ada = await stage.open(`${stage.site.origin.url}/together.html#cut-off`);
-    await ada.sees(".end h1", "This invite link is invalid");
+    await ada.sees(".end h2", "This invite link is invalid");
     await Promise.all([ada.page.waitForNavigation(), ada.page.click(".end a")]);
     await ada.sees("#status", "Only you");
     const crowd = await openStranger(await ada.link());
     for (let seat = 1; seat < MAX_MEMBERS; seat++) await crowd.page.evaluate("join({}).ready");
     await ada.sees("#status", `${MAX_MEMBERS - 1} others`);
     const late = await stage.open(await ada.link());
-    await late.sees(".end h1", "This room is full");
+    await late.sees(".end h2", "This room is full");
   });
 
   fullTest("plays without the server, and says that it is away until it is back", async (t) => {
