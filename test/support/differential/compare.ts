@@ -68,7 +68,9 @@ export function assertSame(
     );
   // Only a response shows that the origin has another version than the peers, so the ranges until then are lost.
   const isStale = canPeersHelp && /edited|longer|shorter|deployed/.test(String(file.trouble));
-  const lostBytes = isStale ? Math.min(rivulet.load.rangeBytes, bytes.length) : 0;
+  // Of a compressed file, the fallback for late peers requests the whole instead of a range.
+  const fallbackBytes = Math.max(rivulet.load.rangeBytes, file.isCompressed ? plain.load.bytes : 0);
+  const lostBytes = isStale ? Math.min(fallbackBytes, bytes.length) : 0;
   // A range that began with a peer's bytes ends with a whole piece.
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
   // A download that peers completed is compared with a whole one, not with the half that failed.
