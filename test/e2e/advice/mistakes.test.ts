@@ -110,10 +110,7 @@ async function assertShares(t: TestContext, shared: Shared, setup: Setup): Promi
     seconds: 60,
     otherwise: "Nothing came from the peer",
   });
-  const findings = await site.check();
-  // With `--origins`, two viewers save no more than the server downloads, so it is right to pause after a few late segments.
-  const isExpected = (finding: string) => setup.server?.origins && /has paused hashing/.test(finding);
-  assert.deepEqual([...first.lines(), ...second.lines(), ...findings.filter((one) => !isExpected(one))], []);
+  assert.deepEqual([...first.lines(), ...second.lines(), ...(await site.check())], []);
 }
 
 /** On a busy machine, a peer's segments are late for a short buffer, and with `--origins` a few late ones pause hashing. */

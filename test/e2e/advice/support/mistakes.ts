@@ -335,11 +335,10 @@ export const MISTAKES: readonly Mistake[] = [
     // Without any, a segment now and then arrives from the peer in time.
     cdnLatencyMs: 300,
     video: broadcastNoise,
-    server: DOWNLOADING,
     needsPeer: true,
     says: /close to the live edge.* Play 4 segments behind/,
     cause: "short-buffer",
-    fixed: () => ({ ...BEHIND_EDGE, cdnLatencyMs: 300, video: broadcastNoise, server: DOWNLOADING }),
+    fixed: () => ({ ...BEHIND_EDGE, cdnLatencyMs: 300, video: broadcastNoise }),
   },
 ];
 
