@@ -27,7 +27,7 @@ const CASES: readonly Case[] = [
   ["a large file that no tag names", "warning", /\/game\.data \(5\.2\d* MB\).*rivulet-early\.js.*data-files/, (site) => { unlink(site); site.edit("/index.html", /<script[^>]*rivulet-early.*?<\/script>/s, ""); }, GAME],
   ["a large file that prepare has found", "ok", /First page: up to 5/, unlink, GAME],
   ["no Service Worker", "warning", /Next page: nothing\. No data-worker/, attribute("data-worker", "off")],
-  ["a split manifest", "ok", /up to 300/, nothing, { prepare: ["--split"] }],
+  ["a split manifest", "ok", /up to 307 kB/, nothing, { prepare: ["--split"] }],
   ["excluded links", "warning", /No link/, edit("<body", '<body data-rivulet-prefetch="off"')],
   ["prefetching off", "warning", /turns prefetching off/, attribute("data-prefetch-bytes", "0")],
   ["a small budget", "warning", /Raise data-prefetch-bytes/, attribute("data-prefetch-bytes", "1000")],
@@ -36,12 +36,12 @@ const CASES: readonly Case[] = [
   ["a manifest without routes", "warning", /no routes/, routes("")],
   ["malformed routes", "failed", /routes are malformed/, routes('"routes": {"files": [], "rows": [null]},')],
   ["a missing route table", "failed", /rivulet-parts with/, routes(`"routes": [{"from": "", "id": "${"0".repeat(64)}"}],`)],
-  ["an app shell", "ok", /up to 300.*all lazy routes/, routes('"routes": {"files": ["alps.jpg"], "rows": [["*", [], [0]]]},')],
-  ["named files", "ok", /up to 68\d.*for data-prefetch/, attribute("data-prefetch", "*.bin")],
+  ["an app shell", "ok", /up to 307 kB.*all lazy routes/, routes('"routes": {"files": ["alps.jpg"], "rows": [["*", [], [0]]]},')],
+  ["named files", "ok", /up to 700 kB.*for data-prefetch/, attribute("data-prefetch", "*.bin")],
   ["less to prefetch than the scripts cost", "warning", /No net saving.*up to 6\d\b/, (site) => { unlink(site); site.attribute("data-prefetch", "/data/"); }, { origin: { compress: true } }],
-  ["a marked download", "ok", /First page: up to 68\d/, edit(" download", " download data-rivulet")],
+  ["a marked download", "ok", /First page: up to 700 kB/, edit(" download", " download data-rivulet")],
   ["a marked image that does not wait", "ok", /First page: nothing/, edit("<img src", "<img data-rivulet")],
-  ["a marked image that waits", "ok", /First page: up to 68\b/, (site) => { edit("<img src", "<img data-rivulet")(site); site.attribute("data-patience-ms", "3000"); }],
+  ["a marked image that waits", "ok", /First page: up to 70\.0 kB/, (site) => { edit("<img src", "<img data-rivulet")(site); site.attribute("data-patience-ms", "3000"); }],
 ];
 
 for (const [name, expected, says, make, options] of casesOf(CASES, 5))
