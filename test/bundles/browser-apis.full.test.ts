@@ -42,6 +42,14 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     /^(CSSStyleSheet\.replaceSync|ShadowRoot\.adoptedStyleSheets) in share\/element\//,
     "falls back to a style element",
   ],
+  [
+    /^FileSystem\w+\.\w+ in share\/element\/(sender\/(folder-files|staged-items)|receiver\/save-view)/,
+    "only on handles that this browser made",
+  ],
+  [/^\?\.showDirectoryPicker in share\/element\/sender\/picked-files/, "called with ?."],
+  [/^Intl\.Segmenter in share\/element\/files\/file-name/, "behind a feature test"],
+  [/^Navigator\.share in share\/element\/sender\/link-view/, "behind a feature test"],
+  [/^StorageManager\.getDirectory in share\/element\/receiver\/has-disk/, "in a try"],
   [/^\?\.getAsFileSystemHandle in share\/browser\/selected-files/, "called with ?."],
   [/^StorageManager\.estimate in share\/browser\/opfs-sink/, "in a try; the free space is then unknown"],
   [
@@ -67,10 +75,14 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^(Navigator\.userActivation|UserActivation\.hasBeenActive) in client\/quality\//, "read with ?."],
   [/^\?\.(activationStart|prerendering) in client\/quality\//, "undefined: the page is not prerendered"],
   [/^Uint8Array\.(from|to)Hex in node_modules\/@noble/, "only in a feature test"],
+  [/^\?\.beta in node_modules\/@noble\/curves/, "a parameter of a curve, not of a device's orientation"],
   [/^\?\.truncate in node_modules\/multiformats/, "an option of its hashers, not the browser's method"],
   [/^PerformanceResourceTiming\.transferSize in client\/bandwidth\//, "without it there is no estimate"],
   [/\.responseStatus in page\/advice\//, "without it, only the browser names a CORS error"],
-  [/^Response\.json in page\/advice\/probes/, "the method of a response, not the static one"],
+  [
+    /^Response\.json in (page\/advice\/probes|share\/element\/settings)/,
+    "the method of a response, not the static one",
+  ],
   [
     /^PerformanceResourceTiming\.transferSize in site\/early\/players/,
     "only compared: undefined is not above 0",
