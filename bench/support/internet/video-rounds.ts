@@ -7,8 +7,8 @@ import { startManifestWatcher } from "../manifest-watcher.ts";
 import { openMedia } from "../media-library.ts";
 import type { MediaRecipe } from "../media-recipes.ts";
 import { sum } from "../results.ts";
-import { videoSite } from "../video-site.ts";
 import { type Player, publishPlayerPage, type Stream } from "./player-page.ts";
+import { publishVideo } from "./published-video.ts";
 import { reportedPerSaved } from "./savings.ts";
 import { type InternetStage, type Measurements, SETTLE_MS } from "./stage.ts";
 import type { Tab, Visitor } from "./visitor.ts";
@@ -29,21 +29,17 @@ export const LIVE = { windowSegments: 6, staggerMs: 2000, countedSegments: 12, t
 
 /** Viewers join a video one after the other; the round ends when each has buffered all of it. */
 export async function vodRound(stage: InternetStage, player: Player): Promise<Measurements> {
-  const folder = stage.site.newFolder(player === "mapped");
-  const video = await videoSite({
+  const { stream, segments: counted } = await publishVideo(stage.site, player, {
     media: await openMedia(VIDEO),
     segments: VOD.segments,
     playlist: "master",
   });
-  for (const [path, bytes] of video.files) stage.site.publish(folder + path, bytes);
-  const stream = { folder, player, manifest: folder + video.manifest, playlist: folder + video.playlist };
   const tabs = await watch(stage, stream, VOD.staggerMs);
   for (const { page } of tabs)
     await page.waitForFunction(() => window.bench.report().bufferedToEnd, {
       polling: 500,
       timeout: VOD.bufferedWithinMs,
     });
-  const counted = video.segments.map(({ path, bytes }) => ({ path: folder + path, bytes }));
   const viewers = await Promise.all(
     tabs.map(({ page }) =>
       page.evaluate(() => ({
@@ -65,11 +61,12 @@ export async function abandonRound(
   stayMs = ABANDON.stayMs,
 ): Promise<Measurements> {
   const { site } = stage;
-  const folder = site.newFolder(player === "mapped");
   // Without a master playlist's bit rate, hls.js buffers only 30 s ahead.
-  const video = await videoSite({ media: await openMedia(VIDEO), segments: undefined, playlist: "media" });
-  for (const [path, bytes] of video.files) site.publish(folder + path, bytes);
-  const stream = { folder, player, manifest: folder + video.manifest, playlist: folder + video.playlist };
+  const { stream, paths } = await publishVideo(site, player, {
+    media: await openMedia(VIDEO),
+    segments: undefined,
+    playlist: "media",
+  });
   const path = await publishPlayerPage(site, stream);
   const tabs: Tab[] = [];
   for (let index = 0; index < VIEWERS; index++) tabs.push(await (await stage.visitor(index)).newTab());
@@ -84,7 +81,7 @@ export async function abandonRound(
   );
   assertPlayed(viewers);
   await pause(SETTLE_MS);
-  return { originMB: site.sentBytes({ paths: [...video.files.keys()].map((file) => folder + file) }) / 1e6 };
+  return { originMB: site.sentBytes({ paths }) / 1e6 };
 }
 
 /** Viewers watch a live stream; only segments published after all have joined count. */

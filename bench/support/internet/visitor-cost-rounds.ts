@@ -5,9 +5,9 @@ import { browserMemory, browserSeconds } from "../browser-processes.ts";
 import { openMedia } from "../media-library.ts";
 import type { MediaRecipe } from "../media-recipes.ts";
 import { sum } from "../results.ts";
-import { videoSite } from "../video-site.ts";
 import type { LinkRates } from "./network.ts";
 import { type Player, publishPlayerPage } from "./player-page.ts";
+import { publishVideo } from "./published-video.ts";
 import { SITE_URL } from "./site.ts";
 import { type InternetStage, type Measurements, SETTLE_MS } from "./stage.ts";
 import { assertPlayed } from "./video-rounds.ts";
@@ -109,14 +109,16 @@ interface Visit {
 async function prepareVisit(stage: InternetStage, variant: Variant, homeIndex: number): Promise<Visit> {
   const { site, network } = stage;
   const { player, hasPeer } = variant;
-  const folder = site.newFolder(player === "mapped");
-  const video = await videoSite({ media: await openMedia(VIDEO), segments: undefined, playlist: "master" });
-  for (const [path, bytes] of video.files) site.publish(folder + path, bytes);
-  const path = await publishPlayerPage(site, { folder, player, playlist: folder + video.playlist });
+  const { stream, segments } = await publishVideo(site, player, {
+    media: await openMedia(VIDEO),
+    segments: undefined,
+    playlist: "master",
+  });
+  const path = await publishPlayerPage(site, stream);
   const neighbour = hasPeer ? await stage.visitor(homeIndex) : undefined;
   const seeder = neighbour && (await openSeeder(neighbour, path));
   const visitor = await Visitor.launch(network.addHome(), site);
-  const segmentPaths = video.segments.map((segment) => folder + segment.path);
+  const segmentPaths = segments.map((segment) => segment.path);
   return { variant, path, segmentPaths, visitor, page: await visitor.newProfileTab(), neighbour, seeder };
 }
 

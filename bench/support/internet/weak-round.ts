@@ -4,9 +4,9 @@ import { setTimeout as pause } from "node:timers/promises";
 import { bundlePage } from "../../../test/support/pages/bundle-page.ts";
 import { openMedia } from "../media-library.ts";
 import { sum } from "../results.ts";
-import { videoSite } from "../video-site.ts";
 import type { Frame } from "./options.ts";
 import { HLS } from "./player-page.ts";
+import { publishVideo } from "./published-video.ts";
 import { scriptTag } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD } from "./stage.ts";
 import { VIEWERS } from "./video-rounds.ts";
@@ -29,18 +29,16 @@ export async function weakRound(
     container: "ts",
     renditions: [{ name: "main", ...frame, videoBitsPerSecond: 5_000_000 }],
   });
-  const folder = site.newFolder(true);
-  const video = await videoSite({ media, segments: undefined, playlist: "media" });
-  for (const [path, bytes] of video.files) site.publish(folder + path, bytes);
+  const { stream } = await publishVideo(site, "mapped", { media, segments: undefined, playlist: "media" });
   site.publish("/hls.min.js", readFileSync(HLS));
   site.publish("/weak-player.js", await bundlePage(new URL("page/weak-player.ts", import.meta.url), {}));
 
   const open = async (isDevice: boolean) => {
     const tag = scriptTag(undefined, isDevice ? "" : 'data-upload="off"');
-    const path = `${folder}-${isDevice ? "device" : "other"}.html`;
+    const path = `${stream.folder}-${isDevice ? "device" : "other"}.html`;
     site.publish(
       path,
-      `${PAGE_HEAD}<video muted ${isDevice ? "autoplay" : ""} width="640" data-playlist="${site.cdnUrl}${folder}${video.playlist}"></video>
+      `${PAGE_HEAD}<video muted ${isDevice ? "autoplay" : ""} width="640" data-playlist="${site.cdnUrl}${stream.playlist}"></video>
       <script src="/hls.min.js"></script>${player === "plain" ? "" : `${tag}<script src="/rivulet-hls.js"></script>`}
       <script type="module" src="/weak-player.js"></script>`,
     );
