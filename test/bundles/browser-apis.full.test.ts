@@ -35,16 +35,12 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     "without OPFS a share is received in memory",
   ],
   [
-    /^FileSystem\w+\.\w+ in share\/browser\/(save-into|selected-files)/,
+    /^FileSystem\w+\.\w+ in share\/\S+\/(save-into|selected-files|folder-files|staged-items|save-view)/,
     "only on handles that this browser made",
   ],
   [
     /^(CSSStyleSheet\.replaceSync|ShadowRoot\.adoptedStyleSheets) in share\/element\//,
     "falls back to a style element",
-  ],
-  [
-    /^FileSystem\w+\.\w+ in share\/element\/(sender\/(folder-files|staged-items)|receiver\/save-view)/,
-    "only on handles that this browser made",
   ],
   [/^\?\.showDirectoryPicker in share\/element\/sender\/picked-files/, "called with ?."],
   [/^Intl\.Segmenter in share\/element\/files\/file-name/, "behind a feature test"],
