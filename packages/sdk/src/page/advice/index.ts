@@ -2,10 +2,10 @@
 
 import { pageNotes } from "../../client/page-notes.ts";
 import { type Advice, CAUSES } from "../../protocol/advice/causes.ts";
-import { ownTabs, shortBuffer } from "../../protocol/advice/player-advice.ts";
+import { ownTabs } from "../../protocol/advice/player-advice.ts";
 import { adviceOfProblem } from "../../protocol/advice/problems.ts";
 import { rankCauses } from "../../protocol/advice/rank.ts";
-import { inspectFile, inspectPlayer } from "./inspection.ts";
+import { inspectBuffer, inspectFile, inspectPlayer } from "./inspection.ts";
 import { Probes } from "./probes.ts";
 import { isSharing, LOOKS_FOR_PEERS, type Symptoms } from "./symptoms.ts";
 
@@ -61,9 +61,8 @@ async function inspect(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
   const { segment, advice } = pageNotes();
   if (!segment) return advice ? [] : [inspectPlayer(symptoms), await inspectFile(symptoms)];
   const { page, looksWithPeers } = symptoms;
-  const { live = false, durationMs = 0, targetMs = durationMs } = segment.playback ?? {};
   return [
-    targetMs < durationMs && looksWithPeers >= LOOKS_FOR_PEERS ? shortBuffer(live) : undefined,
+    looksWithPeers >= LOOKS_FOR_PEERS ? inspectBuffer(segment.playback) : undefined,
     // All pages of a site meet in the swarm of its manifest, whatever they play.
     page.waiting?.presence.hasOwnTab && !page.options.manifest ? ownTabs() : undefined,
   ];

@@ -1,7 +1,8 @@
-// What has loaded a video or a file past Rivulet, by the page's elements, its globals and Resource Timing.
+// What keeps a video or a file from peers, by the page's elements, its globals, its player's requests and Resource Timing.
 
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import { pageNotes } from "../../client/page-notes.ts";
+import type { Playback } from "../../client/segments/playback.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import {
   adapterMissing,
@@ -12,6 +13,7 @@ import {
   plainVideo,
   playerBypass,
   playerTooEarly,
+  shortBuffer,
   unknownPlayer,
 } from "../../protocol/advice/player-advice.ts";
 import type { Symptoms } from "./symptoms.ts";
@@ -22,6 +24,13 @@ const PLAYLIST = /^[^?#]*\.(m3u8?|mpd)([?#]|$)/i;
 const SEGMENT = /^[^?#]*\.(ts|m4[sv]|mp4|cmfv|webm)([?#]|$)/i;
 /** By default, browsers keep no more entries. */
 const TIMING_BUFFER = 250;
+/** With a buffer target of fewer segments, a peer at the live edge gets each one too late to pass it on. */
+const MIN_TARGET_SEGMENTS = 1.5;
+
+export function inspectBuffer(playback: Playback | undefined): Advice | undefined {
+  const { live, durationMs = 0, targetMs = Number.POSITIVE_INFINITY } = playback ?? {};
+  return targetMs < MIN_TARGET_SEGMENTS * durationMs ? shortBuffer(live) : undefined;
+}
 
 /** The playlists and segments that scripts have requested, the oldest first. */
 export function streamRequests(): Request[] {
