@@ -66,6 +66,10 @@ export class LivePlaylist implements Playlist {
     return this.#reloads.end - 1;
   }
 
+  get advancedAt(): number {
+    return this.#reloads.advancedAt;
+  }
+
   whenPublished(index: number, then: () => void): void {
     this.#reloads.whenPublished(index, then);
   }

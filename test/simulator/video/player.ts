@@ -201,10 +201,11 @@ export class SimPlayer {
     if (this.hasEnded) return;
     this.#rendition = rendition;
     const playback = { dueInMs: this.bufferMs };
-    const { newest = Number.POSITIVE_INFINITY, ladder } = this.#playlist;
-    const newestDueInMs = playback.dueInMs + (newest - this.next) * ladder.segmentMs;
-    const targetMs = Math.min(this.#options.maxBufferMs, newestDueInMs);
     const since = this.#queue.now;
+    const { newest = Number.POSITIVE_INFINITY, advancedAt = since, ladder } = this.#playlist;
+    const newestDueInMs = playback.dueInMs + (newest - this.next) * ladder.segmentMs;
+    const ageMs = Math.min(since - advancedAt, ladder.segmentMs);
+    const targetMs = Math.min(this.#options.maxBufferMs, newestDueInMs + ageMs);
     const segment = { rendition: this.#rendition, index: this.next };
     this.#options.onRequest?.(segment);
     const dueInMs = () => later(playback, this.#queue.now - since).dueInMs;

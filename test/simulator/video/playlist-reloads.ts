@@ -7,6 +7,8 @@ export class PlaylistReloads {
   readonly first: number;
   /** The segment after the newest that the player knows of. */
   end: number;
+  /** When a reload last moved `end`. */
+  advancedAt: number;
   readonly #queue: EventQueue;
   readonly #broadcast: Broadcast;
   readonly #roundTripMs: number;
@@ -19,6 +21,7 @@ export class PlaylistReloads {
     this.#roundTripMs = roundTripMs;
     this.#reloadAt = queue.now + ladder.segmentMs;
     this.end = broadcast.end;
+    this.advancedAt = queue.now;
     this.first = broadcast.end - Math.ceil(behindMs / ladder.segmentMs);
   }
 
@@ -29,7 +32,7 @@ export class PlaylistReloads {
     const respond = (afterMs: number) => {
       const { end } = broadcast;
       queue.after(afterMs, () => {
-        this.end = end;
+        this.#advance(end, queue.now);
         this.whenPublished(index, then);
       });
     };
@@ -38,9 +41,14 @@ export class PlaylistReloads {
       const reloadAt = this.#reloadAt;
       this.#reloadAt += broadcast.options.ladder.segmentMs;
       if (reloadAt > queue.now) return queue.at(reloadAt, () => respond(this.#roundTripMs));
-      this.end = Math.min(broadcast.end, this.end + 1);
+      this.#advance(Math.min(broadcast.end, this.end + 1), reloadAt);
       this.whenPublished(index, then);
     } else if (index >= broadcast.end) broadcast.onNextSegment(() => respond(this.#roundTripMs / 2));
     else respond(0);
+  }
+
+  #advance(end: number, at: number): void {
+    if (end > this.end) this.advancedAt = at;
+    this.end = end;
   }
 }

@@ -36,6 +36,8 @@ export interface Playlist {
   readonly end: number;
   /** In a live stream: the newest segment that the player knows of. */
   readonly newest?: number;
+  /** When the player learned of that segment. */
+  readonly advancedAt?: number;
   /** The pieces that the viewer has when it joins. */
   readonly stored?: Iterable<number>;
   /** Where a private content meets its peers. */

@@ -49,6 +49,10 @@ export class ServicePlaylist implements Playlist {
     return this.#reloads.end - 1;
   }
 
+  get advancedAt(): number {
+    return this.#reloads.advancedAt;
+  }
+
   whenPublished(index: number, then: () => void): void {
     this.#reloads.whenPublished(index, then);
   }

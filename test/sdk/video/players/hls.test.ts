@@ -195,6 +195,15 @@ describe("hls.js", () => {
     assert.ok(new Loader({}) instanceof PagesLoader);
   });
 
+  test("a live target is the buffer at the playlist's last change", () => {
+    const source = new FakeSource();
+    const player = new (freshHls())(rivuletHls(source));
+    const frag = { type: "main", level: 0, sn: 0, start: 6, duration: 4, byteRange: [] };
+    const details = { live: true, startSN: 0, fragments: [frag], age: 1.5, totalduration: 24 };
+    Object.assign(player, { levels: [{ details }], media: mediaAt(0, [0, 6]), maxBufferLength: 30 });
+    assert.equal(player.request(frag, source).targetMs, 7500);
+  });
+
   test("a segment or part names its group and the next ones of its playlist", () => {
     const source = new FakeSource();
     const player = new (freshHls())(rivuletHls(source));

@@ -9,6 +9,15 @@ test("a segment is due when playback reaches it", () => {
   assert.equal(dueInMs(mediaAt(10.5, [8, 12]), 12), 1500);
 });
 
+test("a live target does not fall while a request lags behind the playlist", () => {
+  const targetMsAt = (position: number, age: number) =>
+    bufferTarget(mediaAt(position), { duration: 2, goal: 30, live: { newestStart: 16, age, window: 24 } })
+      .targetMs;
+  assert.deepEqual([targetMsAt(10, 0), targetMsAt(10.5, 0.5), targetMsAt(12, 2)], [6000, 6000, 6000]);
+  // The player is paused, and the playlist has stopped.
+  assert.equal(targetMsAt(10, 60), 8000);
+});
+
 test("a player's target counts in playing time, and ends at the newest live segment", () => {
   const media = mediaAt(10, [0, 30]);
   const vod = { duration: 4, goal: 30 };

@@ -52,7 +52,11 @@ function playerOf(t: TestContext, segment: Partial<VhsSegment> = {}, hook = (opt
     on: (type, listener) => events.addEventListener(type, listener),
     source_: { src: PLAYLIST },
     playlistController_: {
-      mainSegmentLoader_: { pendingSegment_, buffered_: () => mediaAt(0, [0, 30]).buffered },
+      mainSegmentLoader_: {
+        pendingSegment_,
+        buffered_: () => mediaAt(0, [0, 30]).buffered,
+        goalBufferLength_: () => 30,
+      },
     },
     xhr(given, callback) {
       const options = hook(given);
@@ -103,6 +107,14 @@ test("a segment names its group and the next segments of its playlist", (t) => {
     { url: URI, range: undefined },
     { url: "2.ts", range: { offset: 5, sizeBytes: 7 } },
   ]);
+});
+
+test("a live target is the buffer at the playlist's last change", (t) => {
+  t.mock.method(Date, "now", () => 51_500);
+  const playlist = { segments: [{ resolvedUri: "0.ts" }, { resolvedUri: URI }], lastRequest: 50_000 };
+  const { source, request } = playerOf(t, { playlist, startOfSegment: 6 });
+  request({});
+  assert.equal(source.last.init.playback?.targetMs, 7500);
 });
 
 test("an LL-HLS part comes through Rivulet with its duration, and its init segment is no part", (t) => {

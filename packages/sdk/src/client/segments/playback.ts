@@ -13,8 +13,8 @@ export interface Playback {
   /** How long the segment plays, in ms at the current playback rate. */
   readonly durationMs?: number | undefined;
   /**
-   * The player's buffer target in ms; in a live stream, at most the time until its newest segment is due. With this and
-   * `durationMs`, slow peers cannot keep the buffer from growing.
+   * The player's buffer target in ms; in a live stream, at most the time from when its newest segment appeared until that is
+   * due. With this and `durationMs`, slow peers cannot keep the buffer from growing.
    */
   readonly targetMs?: number | undefined;
   /** In a live stream: how long the playlist keeps a segment, ms. The page drops it, and leaves its swarms, after that. Default: 30 s. */

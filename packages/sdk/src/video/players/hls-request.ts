@@ -82,7 +82,11 @@ function placeOf(player: Hls, { frag, part }: FragmentLoaderContext): PlayedStre
     duration: (part ?? frag).duration,
     // hls.js 1.5 does not tell how far `maxBufferSize` takes it beyond the setting.
     goal: player.maxBufferLength || Math.min(config.maxBufferLength, config.maxMaxBufferLength),
-    live: details?.live && { newestStart: all.at(-1)?.start ?? 0, window: details.totalduration },
+    live: details?.live && {
+      newestStart: all.at(-1)?.start ?? 0,
+      age: details.age,
+      window: details.totalduration,
+    },
   };
   return { group: `${type} ${cc}`, segments, ...(media && bufferTarget(media, buffering)) };
 }

@@ -77,22 +77,35 @@ const MAX_VOD_GOAL = 30;
 /** A short playlist must not end a page's part in the swarm between two of its requests, s. */
 const MIN_WINDOW = 10;
 
+/** A live playlist, s. */
+interface LivePlaylist {
+  /** Where its newest segment starts. */
+  readonly newestStart: number;
+  /** How long the player has known that segment. */
+  readonly age?: number | undefined;
+  /** Its length. */
+  readonly window: number;
+}
+
 /** A segment and its player's buffer, s. */
 interface Buffering {
   readonly duration: number;
   /** How far ahead of the playhead the player wants to load. */
   readonly goal: number;
-  /** In a live stream: where its newest segment starts, and the length of the playlist. */
-  readonly live?: { readonly newestStart: number; readonly window: number } | false | undefined;
+  readonly live?: LivePlaylist | false | undefined;
 }
 
 export function bufferTarget(
   media: Omit<PlayingMedia, "buffered">,
   { duration, goal, live }: Buffering,
 ): PlayedStream {
+  // A live target is the buffer when the newest segment appeared. Taken later, it would fall as the requests lag, and let them lag more.
+  const limit = live
+    ? live.newestStart - media.currentTime + Math.min(live.age ?? 0, duration)
+    : MAX_VOD_GOAL;
   return {
     durationMs: playingMs(media, duration),
-    targetMs: playingMs(media, Math.min(goal, live ? live.newestStart - media.currentTime : MAX_VOD_GOAL)),
+    targetMs: playingMs(media, Math.min(goal, limit)),
     ...(live && { windowMs: Math.max(MIN_WINDOW, live.window) * second }),
   };
 }

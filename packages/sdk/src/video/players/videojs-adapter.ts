@@ -134,6 +134,7 @@ function targetOf(tech: VideojsTech, segment: VhsSegment, goal: number): PlayedS
   const count = playlist.segments?.length ?? 0;
   const live = !playlist.endList && {
     newestStart: startOfSegment + (count - 1 - mediaIndex) * duration,
+    age: playlist.lastRequest && (Date.now() - playlist.lastRequest) / second,
     window: count * segmentDuration,
   };
   return bufferTarget(tech.el(), { duration, goal, live });

@@ -76,6 +76,8 @@ export interface VhsSegment {
   readonly playlist: {
     readonly endList?: boolean;
     readonly targetDuration?: number;
+    /** When an HLS playlist was last loaded with a change, by `Date.now()`. */
+    readonly lastRequest?: number;
     readonly segments?: readonly {
       readonly resolvedUri: string;
       readonly byterange?: { readonly offset: number | bigint; readonly length: number | bigint };
