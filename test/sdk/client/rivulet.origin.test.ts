@@ -102,6 +102,7 @@ test("a download that began from a peer is completed by it when the origin gets 
   await bytesIn(await visit().rivulet.fetch("/large.zip"));
   const { rivulet, first } = visit();
   await first("peer-connected");
+  await waitFor(async () => (await rivulet.availability("/large.zip", 0, large.length)) === "all");
   const response = await rivulet.fetch("/large.zip");
   origin.files.set("/large.zip", bytesOf(6 * MIB, 9));
   assert.ok(isSame(await bytesIn(response), large));

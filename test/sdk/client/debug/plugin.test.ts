@@ -42,8 +42,9 @@ test("it accounts for every byte of a response, and names the peers", async (t) 
   const { visit, lines } = await openLogged(t);
   const seeder = visit().rivulet;
   await bytesIn(await seeder.fetch("/video.mp4"));
-  const { rivulet, first } = visit({ options: { debug: "response, peers, origin", patienceMs: 60_000 } });
-  await first("peer-connected");
+  const { rivulet } = visit({ options: { debug: "response, peers, origin", patienceMs: 60_000 } });
+  // A request waits only a second for a new peer's bitfield.
+  await waitFor(async () => (await rivulet.availability("/video.mp4", 0, VIDEO.length)) === "all");
   await bytesIn(await rivulet.fetch("/video.mp4"));
   assert.deepEqual(
     lines.filter((line) => !line.includes("signaling")),
