@@ -69,6 +69,7 @@ if (/\.mpd$/i.test(stage.playlistUrl)) {
   stage.video.addEventListener("resize", () => showHeight(stage.video));
   playDash(stage);
 } else {
-  const player = openPlayer(stage, { maxBufferLength: BUFFER_SECONDS });
+  // In a looping video, hls.js would flush the back buffer after an upswitch, and the whole clip might never be buffered.
+  const player = openPlayer(stage, { maxBufferLength: BUFFER_SECONDS, loopBackBufferFlush: false });
   if (player) play(player);
 }

@@ -39,6 +39,22 @@ describe("the demo's video page", () => {
     assert.deepEqual([...first.errors, ...second.errors], []);
   });
 
+  fullTest("keeps the first segment after an upswitch, so a slow download completes", async (t) => {
+    const { origin, folders } = demo.site;
+    const paths = ["240p", "360p", "540p"].map((rendition) => `${folders.video}${rendition}/segment-08.m4s`);
+    const release = holdResponses(origin, ...paths);
+    t.after(() => origin.faults.clear());
+    const viewer = await demo.open("/video.html");
+    t.after(() => viewer.context.close());
+    await viewer.until(
+      () => viewer.video(),
+      ({ seconds }) => seconds >= 6,
+    );
+    release();
+    assert.ok(await viewer.page.$eval("video", ({ buffered }) => buffered.start(0) < 1));
+    await viewer.complete();
+  });
+
   fullTest("plays the rendition that is chosen, where the strip is pressed", async () => {
     const viewer = await demo.open("/video.html");
     await viewer.complete();
