@@ -97,6 +97,13 @@ for (const [name, launch] of Object.entries(BROWSERS))
       assert.deepEqual(log, [`open ${nodeId}`, "frame", "closed"]);
     });
 
+    fullTest("a dial whose first five requests are lost gets in", async (context) => {
+      const { listener, router } = await forwardedListener(context, webRtc);
+      let requests = 0;
+      router.drops = () => ++requests <= 5;
+      assert.equal(await dial(listener.address), "echoed");
+    });
+
     it("another certificate at the address gets no frame", async (context) => {
       const { listener, log } = await forwardedListener(context, webRtc);
       const outcome = await dial({ ...listener.address, certificate: makeCertificate().hash });

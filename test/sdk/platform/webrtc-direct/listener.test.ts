@@ -131,7 +131,7 @@ test("an unproven address gets nothing for one packet or a page's signal, and at
     return repeating.bytes.received > 0;
   });
   // Longer than such a dial lives.
-  await sleep(4000);
+  await sleep(6000);
   context.diagnostic(JSON.stringify(repeating.bytes));
   assert.ok(repeating.bytes.received <= 3 * repeating.bytes.sent);
   assert.deepEqual([single.bytes.received, named.senders(), log], [0, [], []]);

@@ -35,8 +35,11 @@ export interface UdpListener extends Listener {
   close(): void;
 }
 
-/** A sender's address may be forged, and ICE repeats its connectivity check to it for as long as the connection lives. */
-const PROVE_ADDRESS_MS = 3 * second;
+/**
+ * A sender's address may be forged, and ICE repeats its connectivity check to it for as long as the connection lives.
+ * The proof takes the page's next request, and Firefox sends its last two 3.2 s apart.
+ */
+const PROVE_ADDRESS_MS = 5 * second;
 
 /** @throws RivuletError `connection-failed` when the port cannot be bound. */
 export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions): Promise<UdpListener> {
