@@ -15,7 +15,7 @@ async function playing(t: TestContext, sharingLimit: SharingLimit) {
   const holder = visit();
   for (const n of [0, 1, 2, 3]) await bytesIn(await holder.rivulet.fetch(`/s${n}.ts`));
   const viewer = visit({ environment: { conditions: () => new ChangingConditions(sharingLimit) } });
-  await viewer.first("peer-connected");
+  await waitFor(async () => (await viewer.rivulet.availability("/s3.ts", 0, PIECE_BYTES)) === "all");
   origin.log.reset();
   for (const n of [0, 1, 2]) await bytesIn(await viewer.rivulet.fetch(`/s${n}.ts`, LATER));
   return { origin, rivulet: viewer.rivulet };

@@ -19,6 +19,7 @@ import {
   V0,
 } from "#test/support/ipfs.ts";
 import { Dag, FILE, FOLDER } from "#test/support/ipfs-dag.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 
 type Given = NonNullable<Parameters<Site["visit"]>[0]>;
 
@@ -113,8 +114,8 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
     ]);
     assert.match(stderr, /^The gateway .* is used instead\.\n2 file\(s\)/);
     site.origin.files.set("/rivulet.json", Buffer.from(stdout));
-    const { rivulet, first } = visit([liar], { options: { manifest: "/rivulet.json", patienceMs: 60_000 } });
-    await first("peer-connected");
+    const { rivulet } = visit([liar], { options: { manifest: "/rivulet.json", patienceMs: 60_000 } });
+    await waitFor(async () => (await rivulet.availability(film, 0, VIDEO.length)) === "all");
     assert.deepEqual(await bytesIn(await rivulet.fetch(film, { playback: { dueInMs: 60_000 } })), VIDEO);
     assert.equal(rivulet.stats.peerBytes, VIDEO.length);
   });
@@ -134,8 +135,8 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
       string,
       string,
     ];
-    const { rivulet, first, of } = visit([good], { options: { manifest: own } });
-    await first("peer-connected");
+    const { rivulet, of } = visit([good], { options: { manifest: own } });
+    await waitFor(async () => (await rivulet.availability(`${own}/film.mp4`, 0, VIDEO.length)) === "all");
     const patient = { playback: { dueInMs: 60_000 } };
     assert.deepEqual(await bytesIn(await rivulet.fetch(`${own}/film.mp4`, patient)), VIDEO);
     assert.deepEqual(await bytesIn(await rivulet.fetch(`${other}/photo.jpg`, patient)), photo);
