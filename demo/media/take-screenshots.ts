@@ -3,9 +3,8 @@
 import { mkdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { type DemoPage, openDemo } from "../../test/demo/support/demo-stage.ts";
+import { type DemoPage, holdClipSegment, openDemo } from "../../test/demo/support/demo-stage.ts";
 import { choose, press, shownLink } from "../../test/demo/support/share-visitors.ts";
-import { holdResponses } from "../../test/support/hold-responses.ts";
 
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 const CARD = { width: 1040, height: 585 };
@@ -36,11 +35,7 @@ try {
   await first.complete();
   await first.page.$eval("video", (video) => video.pause());
   // As in the tests, so that a busy machine gives the same picture.
-  const { origin, folders } = demo.site;
-  const release = holdResponses(
-    origin,
-    ...["240p", "360p", "540p"].map((name) => `${folders.video}${name}/segment-01.m4s`),
-  );
+  const release = holdClipSegment(demo.site, "segment-01.m4s");
   const second = await demo.open("/video.html", undefined, "2");
   await second.until(() => second.page.evaluate(() => window.rivuletDemoStats?.().peers.length), Boolean);
   release();

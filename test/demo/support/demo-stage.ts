@@ -5,6 +5,7 @@ import { VIEWER_ARGS } from "#demo/server/run-viewers.ts";
 import { type Site, type SiteOptions, startSite } from "#demo/server/site.ts";
 import { otherViewerUrl } from "#demo/src/panel/actions.ts";
 import { launchChromium } from "../../support/chromium.ts";
+import { holdResponses } from "../../support/hold-responses.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const generatedDir = fileURLToPath(new URL("../../../demo/public/generated", import.meta.url));
@@ -43,6 +44,12 @@ export async function openDemo(options: Partial<SiteOptions> = {}): Promise<Demo
       await site.close();
     },
   };
+}
+
+/** The origin holds this segment of the clip, in each rendition, until the returned function is called. */
+export function holdClipSegment({ origin, folders }: Site, name: string): () => void {
+  const paths = ["240p", "360p", "540p"].map((rendition) => `${folders.video}${rendition}/${name}`);
+  return holdResponses(origin, ...paths);
 }
 
 /** One of the demo's pages, as somebody sees it. */

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { accountOf } from "#demo/server/origin-account.ts";
-import { DemoPage, type DemoStage, openDemo } from "../../demo/support/demo-stage.ts";
+import { DemoPage, type DemoStage, holdClipSegment, openDemo } from "../../demo/support/demo-stage.ts";
 import { fullTest } from "../../support/full.ts";
-import { holdResponses } from "../../support/hold-responses.ts";
 
 let demo: DemoStage;
 before(async () => {
@@ -18,10 +17,8 @@ describe("the demo's video page", () => {
     await first.complete();
     await first.page.$eval("video", (video) => video.pause());
     // Segments wait only briefly for a connection, so the machine's speed would decide how many come from the origin.
-    const { origin, folders } = demo.site;
-    const paths = ["240p", "360p", "540p"].map((rendition) => `${folders.video}${rendition}/segment-01.m4s`);
-    const release = holdResponses(origin, ...paths);
-    t.after(() => origin.faults.clear());
+    const release = holdClipSegment(demo.site, "segment-01.m4s");
+    t.after(() => demo.site.origin.faults.clear());
     const second = await demo.open("/video.html");
     t.after(() => second.context.close());
     await second.until(() => second.page.evaluate(() => window.rivuletDemoStats?.().peers.length), Boolean);
@@ -40,10 +37,8 @@ describe("the demo's video page", () => {
   });
 
   fullTest("keeps the first segment after an upswitch, so a slow download completes", async (t) => {
-    const { origin, folders } = demo.site;
-    const paths = ["240p", "360p", "540p"].map((rendition) => `${folders.video}${rendition}/segment-08.m4s`);
-    const release = holdResponses(origin, ...paths);
-    t.after(() => origin.faults.clear());
+    const release = holdClipSegment(demo.site, "segment-08.m4s");
+    t.after(() => demo.site.origin.faults.clear());
     const viewer = await demo.open("/video.html");
     t.after(() => viewer.context.close());
     await viewer.until(
