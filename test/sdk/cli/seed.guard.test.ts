@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { openNodePlatform } from "#sdk/platform/node/peer-platform.ts";
 import { plant, runCli, runProgram, startCli } from "../../support/cli/run-cli.ts";
 import { openGuardedSite, PAID } from "../../support/client/guarded-site.ts";
-import { bytesIn } from "../../support/client/site.ts";
+import { bytesIn, peersHave } from "../../support/client/site.ts";
 import { endSoon } from "../../support/end-soon.ts";
 import { fullTest } from "../../support/full.ts";
 import { signedToken } from "../../support/signaling/tokens.ts";
@@ -75,7 +75,7 @@ fullTest("a guarded seeder serves an admitted viewer", async (t) => {
     { patienceMs: 60_000 },
     { transport: (options) => platform.transport(options) },
   );
-  await waitFor(async () => (await rivulet.availability("/paid/video.bin", 0, PAID.byteLength)) === "all");
+  await peersHave(rivulet, "/paid/video.bin", 0, PAID.byteLength);
   assert.deepEqual(await bytesIn(await watch()), PAID);
   assert.equal(rivulet.stats.peerBytes, PAID.byteLength);
 });

@@ -4,7 +4,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { bytesOf, resourceOf } from "../../support/client/sample.ts";
-import { bytesIn, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, peersHave } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 /* A player with byte ranges of one file whose pieces have 1 MiB, as those of a file above 1 GiB. */
@@ -42,7 +42,7 @@ async function plays(rivulet: Rivulet, range: readonly [number, number], dueInMs
 }
 
 const hasPiece = (rivulet: Rivulet, piece: number) =>
-  waitFor(async () => (await rivulet.availability("/film.mp4", piece * MIB, piece * MIB + 1)) === "all");
+  peersHave(rivulet, "/film.mp4", piece * MIB, piece * MIB + 1);
 
 test("at startup the origin sends only the initialization section, the index and the first segment", async (t) => {
   const { origin, viewer, ranges } = await openFilm(t);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { checkOptions } from "#sdk/client/option-checks.ts";
 import { lazySource } from "#sdk/video/players/lazy-source.ts";
 import { openGuardedSite, PAID, PAID_PIECES, swarmOf } from "../../support/client/guarded-site.ts";
-import { bytesIn, VIDEO, type Visitor } from "../../support/client/site.ts";
+import { bytesIn, peersHave, VIDEO, type Visitor } from "../../support/client/site.ts";
 import { fullTest } from "../../support/full.ts";
 import { signedToken } from "../../support/signaling/tokens.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -24,7 +24,7 @@ async function responseTo(outsider: Outsider, handle: number): Promise<string> {
 }
 
 function offered({ rivulet }: Visitor): Promise<unknown> {
-  return waitFor(async () => (await rivulet.availability("/paid/video.bin", 0, PAID.byteLength)) === "all");
+  return peersHave(rivulet, "/paid/video.bin", 0, PAID.byteLength);
 }
 
 async function connect(outsider: Outsider, title: Site["free"]): Promise<void> {

@@ -5,7 +5,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { fullTest, isFull } from "#test/support/full.ts";
 import { bytesOf, PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { bytesIn, openSite, peersHave, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const isSame = (some: Uint8Array, other: Uint8Array) => Buffer.from(some).equals(other);
@@ -71,7 +71,7 @@ test("a small range is not rounded to pieces where a peer has them and the origi
   await bytesIn(await visit().rivulet.fetch("/video.bin"));
   const { rivulet, first } = visit();
   await first("peer-connected");
-  await waitFor(async () => (await rivulet.availability("/video.bin", 0, VIDEO.length)) === "all");
+  await peersHave(rivulet, "/video.bin", 0, VIDEO.length);
   const response = await rivulet.fetch("/video.bin", { headers: { range: "bytes=100-199" } });
   assert.ok(isSame(await bytesIn(response), VIDEO.subarray(100, 200)));
   assert.equal(origin.log.bytes("/video.bin"), VIDEO.length + 100);
@@ -102,7 +102,7 @@ test("a download that began from a peer is completed by it when the origin gets 
   await bytesIn(await visit().rivulet.fetch("/large.zip"));
   const { rivulet, first } = visit();
   await first("peer-connected");
-  await waitFor(async () => (await rivulet.availability("/large.zip", 0, large.length)) === "all");
+  await peersHave(rivulet, "/large.zip", 0, large.length);
   const response = await rivulet.fetch("/large.zip");
   origin.files.set("/large.zip", bytesOf(6 * MIB, 9));
   assert.ok(isSame(await bytesIn(response), large));

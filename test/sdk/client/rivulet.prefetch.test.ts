@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import type { SharingLimit } from "#sdk/platform/conditions.ts";
 import { ChangingConditions } from "../../support/client/changing-conditions.ts";
 import { bytesOf, PIECE_BYTES } from "../../support/client/sample.ts";
-import { bytesIn, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, peersHave } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const SEGMENTS = Object.fromEntries([0, 1, 2, 3, 4].map((n) => [`s${n}.ts`, bytesOf(PIECE_BYTES, 10 + n)]));
@@ -15,7 +15,7 @@ async function playing(t: TestContext, sharingLimit: SharingLimit) {
   const holder = visit();
   for (const n of [0, 1, 2, 3]) await bytesIn(await holder.rivulet.fetch(`/s${n}.ts`));
   const viewer = visit({ environment: { conditions: () => new ChangingConditions(sharingLimit) } });
-  await waitFor(async () => (await viewer.rivulet.availability("/s3.ts", 0, PIECE_BYTES)) === "all");
+  await peersHave(viewer.rivulet, "/s3.ts", 0, PIECE_BYTES);
   origin.log.reset();
   for (const n of [0, 1, 2]) await bytesIn(await viewer.rivulet.fetch(`/s${n}.ts`, LATER));
   return { origin, rivulet: viewer.rivulet };

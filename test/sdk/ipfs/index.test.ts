@@ -19,7 +19,7 @@ import {
   V0,
 } from "#test/support/ipfs.ts";
 import { Dag, FILE, FOLDER } from "#test/support/ipfs-dag.ts";
-import { waitFor } from "#test/support/wait-for.ts";
+import { peersHave } from "../../support/client/site.ts";
 
 type Given = NonNullable<Parameters<Site["visit"]>[0]>;
 
@@ -115,7 +115,7 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
     assert.match(stderr, /^The gateway .* is used instead\.\n2 file\(s\)/);
     site.origin.files.set("/rivulet.json", Buffer.from(stdout));
     const { rivulet } = visit([liar], { options: { manifest: "/rivulet.json", patienceMs: 60_000 } });
-    await waitFor(async () => (await rivulet.availability(film, 0, VIDEO.length)) === "all");
+    await peersHave(rivulet, film, 0, VIDEO.length);
     assert.deepEqual(await bytesIn(await rivulet.fetch(film, { playback: { dueInMs: 60_000 } })), VIDEO);
     assert.equal(rivulet.stats.peerBytes, VIDEO.length);
   });
@@ -136,7 +136,7 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
       string,
     ];
     const { rivulet, of } = visit([good], { options: { manifest: own } });
-    await waitFor(async () => (await rivulet.availability(`${own}/film.mp4`, 0, VIDEO.length)) === "all");
+    await peersHave(rivulet, `${own}/film.mp4`, 0, VIDEO.length);
     const patient = { playback: { dueInMs: 60_000 } };
     assert.deepEqual(await bytesIn(await rivulet.fetch(`${own}/film.mp4`, patient)), VIDEO);
     assert.deepEqual(await bytesIn(await rivulet.fetch(`${other}/photo.jpg`, patient)), photo);

@@ -10,6 +10,7 @@ import { webCryptoSha256 } from "#sdk/platform/crypto.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { startTestOrigin, type TestOrigin } from "../test-origin.ts";
+import { waitFor } from "../wait-for.ts";
 import { MemoryNetwork } from "./memory-network.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "./sample.ts";
 
@@ -155,4 +156,9 @@ function listen(rivulet: Rivulet): Pick<Visitor, "events" | "of" | "first"> {
 
 export async function bytesIn(response: Response): Promise<Uint8Array> {
   return new Uint8Array(await response.arrayBuffer());
+}
+
+/** Waits until peers have announced the range. A request itself waits only a second for a new peer's bitfield. */
+export function peersHave(rivulet: Rivulet, url: string, start: number, end: number): Promise<unknown> {
+  return waitFor(async () => (await rivulet.availability(url, start, end)) === "all");
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { format } from "node:util";
 import { bytesOf } from "../../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../../support/client/site.ts";
+import { bytesIn, openSite, peersHave, VIDEO } from "../../../support/client/site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 async function openLogged(t: TestContext, more = {}) {
@@ -43,16 +43,34 @@ test("it accounts for every byte of a response, and names the peers", async (t) 
   const seeder = visit().rivulet;
   await bytesIn(await seeder.fetch("/video.mp4"));
   const { rivulet } = visit({ options: { debug: "response, peers, origin", patienceMs: 60_000 } });
-  // A request waits only a second for a new peer's bitfield.
-  await waitFor(async () => (await rivulet.availability("/video.mp4", 0, VIDEO.length)) === "all");
+  await peersHave(rivulet, "/video.mp4", 0, VIDEO.length);
   await bytesIn(await rivulet.fetch("/video.mp4"));
-  assert.deepEqual(
-    lines.filter((line) => !line.includes("signaling")),
-    [
-      `[rivulet:peers] ${seeder.stats.peer.slice(0, 8)} connected`,
-      "[rivulet:response] video.mp4: 524 kB from peers",
-    ],
-  );
+  // A pause of the process splits the summary. Its last part is written on closing.
+  await rivulet.destroy();
+  const inNamespace = (name: string) => lines.filter((line) => line.startsWith(`[rivulet:${name}]`));
+  assert.ok(inNamespace("peers").includes(`[rivulet:peers] ${seeder.stats.peer.slice(0, 8)} connected`));
+  assert.deepEqual(inNamespace("origin"), []);
+  const parts = inNamespace("response").map((line) => {
+    const [, size, kilo] = / video\.mp4: ([\d.]+) (k?)B from peers$/.exec(line) ?? assert.fail(line);
+    return Number(size) * (kilo ? 1000 : 1);
+  });
+  const total = parts.reduce((sum, bytes) => sum + bytes, 0);
+  // Each size is rounded to a kilobyte at most.
+  assert.ok(Math.abs(total - VIDEO.length) <= 500 * parts.length, lines.join("\n"));
+});
+
+test("an incomplete response is summarised after two seconds without a byte", async (t) => {
+  const { visit, lines } = await openLogged(t);
+  const { rivulet } = visit({ options: { debug: "response" } });
+  await rivulet.ready;
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  rivulet.used("/video.mp4", 0, 200_000, "origin");
+  t.mock.timers.tick(1999);
+  const early = [...lines];
+  t.mock.timers.tick(1);
+  t.mock.timers.reset();
+  assert.deepEqual(early, []);
+  assert.deepEqual(lines, ["[rivulet:response] video.mp4: 200 kB from the origin"]);
 });
 
 test("bytes that the browser loaded are explained once, however many reports they take", async (t) => {

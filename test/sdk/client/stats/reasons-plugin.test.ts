@@ -7,7 +7,7 @@ import { type FallbackReason, OPEN_POLICY, rankReasons, type SitePolicy } from "
 import { ChangingConditions } from "../../../support/client/changing-conditions.ts";
 import type { MemoryNetwork } from "../../../support/client/memory-network.ts";
 import { bytesOf, deferred } from "../../../support/client/sample.ts";
-import { bytesIn, FILES, openSite, type Site, VIDEO } from "../../../support/client/site.ts";
+import { bytesIn, FILES, openSite, peersHave, type Site, VIDEO } from "../../../support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
@@ -168,8 +168,7 @@ test("too-slow: a peer has the file, and sends nothing", async (t) => {
   await seeder(site);
   const { rivulet, first } = site.visit();
   await first("peer-connected");
-  while ((await rivulet.availability("/video.bin", 0, VIDEO.length)) !== "all")
-    await new Promise((resolve) => setImmediate(resolve));
+  await peersHave(rivulet, "/video.bin", 0, VIDEO.length);
   site.network.loses = () => true;
   await bytesIn(await rivulet.fetch("/video.bin", { playback: { dueInMs: 0 } }));
   await assertReasons(rivulet, { "too-slow": VIDEO.length });
