@@ -72,6 +72,19 @@ describe("a page is as without Rivulet", () => {
     });
   }
 
+  fullTest("when a transaction that never ends blocks the store, as in a frozen tab", async (t) => {
+    servePage(stage, "/locked.html", workerTag(stage));
+    const viewer = await stage.open("/locked.html");
+    t.after(() => viewer.close());
+    await controlled(viewer.page);
+    await storedOnly(viewer.page, "/assets/a.bin");
+    await lockStore(viewer.page);
+    assert.equal((await get(viewer.page, "/assets/a.bin")).hash, stage.hashes.get("a.bin"));
+    stage.origin.faults.set("/assets/front.svg", { status: 503 });
+    t.after(() => stage.origin.faults.clear());
+    assert.equal((await get(viewer.page, "/assets/front.svg")).status, 503);
+  });
+
   fullTest("when rivulet.js does not come and the worker of an earlier visit is there", async () => {
     servePage(stage, "/plain.html", workerTag(stage) + BODY.replace("data-rivulet", "src"));
     const viewer = await stage.open("/plain.html");
@@ -173,4 +186,21 @@ async function block(page: Page, what: RegExp): Promise<void> {
     if (what.test(request.url())) void request.abort();
     else void request.continue();
   });
+}
+
+/** Keeps a write transaction open, behind which all others of the origin wait. */
+function lockStore(page: Page): Promise<void> {
+  return page.evaluate(
+    () =>
+      new Promise<void>((resolve) => {
+        const opening = indexedDB.open("rivulet");
+        opening.onsuccess = () => {
+          const pieces = opening.result.transaction("pieces", "readwrite").objectStore("pieces");
+          const keepOpen = () => {
+            pieces.get("").onsuccess = keepOpen;
+          };
+          pieces.get("").onsuccess = () => resolve(keepOpen());
+        };
+      }),
+  );
 }

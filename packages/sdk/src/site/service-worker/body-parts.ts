@@ -1,7 +1,9 @@
 import { KIB, MIB, toHex } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import type { BodyPart } from "../../page/tabs/resumable-body.ts";
 import { readPieces } from "../../platform/store/listed-files.ts";
+import { resultWithin } from "../../platform/timers.ts";
 import { hashOf, matchesHash } from "../piece-hashes.ts";
 import type { ListedFile } from "./listed-files.ts";
 
@@ -9,6 +11,13 @@ import type { ListedFile } from "./listed-files.ts";
 const BATCH_BYTES = 1 * MIB;
 /** A part of a piece of this size is worth keeping until another response completes it. */
 const LARGE_PIECE_BYTES = 256 * KIB;
+/** A read waits behind the transactions of all tabs, and that of a frozen tab may never end. */
+const READ_WITHIN_MS = 2 * second;
+
+/** The stored pieces with these hashes; none if the store fails or is late. */
+async function readInTime(hashes: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+  return (await resultWithin(READ_WITHIN_MS, readPieces(hashes)).catch(() => undefined)) ?? [];
+}
 
 /**
  * What the store has of a range, from its first byte on; undefined when it does not have that. `onUsed` is called at the end,
@@ -30,7 +39,7 @@ export async function storedPart(
       const batchEnd = Math.min(Math.ceil(end / pieceBytes), piece + batchPieces);
       // The store has each piece under its hash.
       const keys = Array.from({ length: batchEnd - piece }, (_, i) => toHex(hashOf(listed, piece + i)));
-      batch = await readPieces(keys).catch(() => []);
+      batch = await readInTime(keys);
     }
     const bytes = batch.shift();
     const length = Math.min(pieceBytes, sizeBytes - piece * pieceBytes);
@@ -72,7 +81,7 @@ export async function gapEnd(listed: ListedFile, { start, end }: ByteRange): Pro
   const count = Math.ceil(Math.min(end, start + GAP_BYTES) / pieceBytes) - first;
   if (count <= 0) return end;
   const keys = Array.from({ length: count }, (_, i) => toHex(hashOf(listed, first + i)));
-  const stored = await readPieces(keys).catch(() => []);
+  const stored = await readInTime(keys);
   const inRow = Math.ceil(WORTH_SKIPPING_BYTES / pieceBytes);
   const at = stored.findIndex((_, i) => stored.slice(i, i + inRow).every(Boolean));
   return at < 0 ? end : (first + at) * pieceBytes;
