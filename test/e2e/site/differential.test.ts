@@ -64,9 +64,25 @@ async function openSite(t: TestContext, files: readonly GeneratedFile[]) {
 }
 
 /** Makes all requests concurrently. `get`: the page's function, as source text. */
-function request(page: Page, get: string, requests: readonly GeneratedFile["request"][]): Promise<Seen[]> {
-  const each = `(request) => (${observe})((url, init) => ${get}(url, init), request)`;
-  return page.evaluate(`Promise.all(${JSON.stringify(requests)}.map(${each}))`) as Promise<Seen[]>;
+async function request(
+  page: Page,
+  get: string,
+  requests: readonly GeneratedFile["request"][],
+): Promise<Seen[]> {
+  const tracked = `async (url, init) => {
+    pending[url] = "headers";
+    const response = await ${get}(url, init);
+    pending[url] = "body";
+    return response;
+  }`;
+  const each = `(request) => (${observe})(${tracked}, request).finally(() => delete pending[request.url])`;
+  try {
+    return (await page.evaluate(
+      `pending = {}, Promise.all(${JSON.stringify(requests)}.map(${each}))`,
+    )) as Seen[];
+  } catch (cause) {
+    throw new Error(`Still pending: ${await page.evaluate("JSON.stringify(pending)")}`, { cause });
+  }
 }
 
 function connected(page: Page, count: number): Promise<unknown> {
@@ -82,10 +98,12 @@ for (const seed of SEEDS)
     const peers: Page[] = [];
     const visit = async (page: Page, get: string) => {
       const loads = origin.beginVisit();
-      const seen = await request(page, get, requests);
-      await page.goto("about:blank");
-      await page.browserContext().close();
-      origin.endVisit();
+      // A visitor that failed leaves too, or the next ones would count it as a peer.
+      const seen = await request(page, get, requests).finally(async () => {
+        await page.goto("about:blank");
+        await page.browserContext().close();
+        origin.endVisit();
+      });
       // Otherwise the next visitor may dial this one, and plan with a peer that never connects.
       for (const peer of peers) await connected(peer, peers.length - 1);
       return files.map((file, at) => ({ seen: seen[at] ?? {}, load: loads.get(file) ?? assert.fail() }));
