@@ -14,7 +14,7 @@ const PROCESSES = 2 + CORES;
 const packageCommand = (path) => [process.execPath, join(root, "node_modules", path)];
 
 /**
- * `takes`: the test files that are its own; a stage without them checks the whole tree, and counts as one.
+ * `takes(file, isFull)`: the test files that are its own; a stage without them checks the whole tree, and counts as one.
  * `command(tests, folder)`: what to run; `folder` has the compiled tests.
  * `isParallel`: it runs at the same time as the stage before it.
  * `isOnline`: it uses the npm registry.
@@ -51,12 +51,12 @@ export const STAGES = [
   },
   {
     name: "e2e",
-    takes: (file) => isPageTest(file) && !isRealTimeTest(file),
+    takes: (file, isFull) => isPageTest(file) && !isRealTimeTest(file, isFull),
     // Files that share a process share its browser, too. One process a core: starved pages miss their deadlines.
     command: (tests, folder) => nodeTest(writeQueue(tests, folder, CORES), CORES),
   },
   {
-    // Four players near the live edge need all cores.
+    // Their viewers race the product's own deadlines, and need all cores for that.
     name: "real-time",
     isFull: true,
     takes: isRealTimeTest,
@@ -108,8 +108,10 @@ function isPageTest(file) {
   return file.startsWith("test/e2e/");
 }
 
-function isRealTimeTest(file) {
-  return file === "test/e2e/players/live-servers.full.test.ts";
+/** Without `--full` the site's two files have only a light scenario each, and run beside the others. */
+function isRealTimeTest(file, isFull) {
+  const heavyIfFull = ["test/e2e/site/first-visit-media.test.ts", "test/e2e/site/offload.test.ts"];
+  return file === "test/e2e/players/live-servers.full.test.ts" || (isFull && heavyIfFull.includes(file));
 }
 
 function isInstallTest(file) {
