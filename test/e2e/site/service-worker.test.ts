@@ -189,7 +189,8 @@ describe("a site's Service Worker", () => {
     await waitFor(look, { until: (seen) => seen >= 3_000_000, seconds: 10, otherwise: "It was not counted" });
   });
 
-  it("serves from the store before the page has an engine, and when the origin is down", async () => {
+  it("serves from the store before the page has an engine, and when the origin is down", async (t) => {
+    t.after(() => stage.origin.faults.clear());
     servePage(stage, "/plain.html", "<!doctype html><title>plain</title>");
     const page = await viewer.context.newPage();
     await viewer.page.goto("about:blank");

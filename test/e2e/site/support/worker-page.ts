@@ -5,6 +5,7 @@ import type { RivuletStats } from "#sdk/entries/index.ts";
 import type { Stage, Viewer } from "../../../support/pages/stage.ts";
 import { withFixedDeadlines } from "../../../support/pages/stage.ts";
 import { watchedPage } from "../../../support/pages/watched-page.ts";
+import { waitFor } from "../../../support/wait-for.ts";
 
 const distDir = fileURLToPath(new URL("../../../../packages/sdk/dist/", import.meta.url));
 
@@ -99,11 +100,37 @@ export async function openTab(stage: Stage, { context }: Viewer, path = "/worker
 
 /** Gets a file by Rivulet's own way, so that the store has it and the browser's cache does not, and comes again. */
 export async function storedOnly(page: Page, url: string): Promise<void> {
-  await page.evaluate(async (asked) => {
+  const body = await page.evaluateHandle(async (asked) => {
     const response = await (window as unknown as PageWindow).Rivulet.current.fetch(asked);
-    await response.arrayBuffer();
+    return new Uint8Array(await response.arrayBuffer());
   }, url);
+  // The response does not wait for the disk, and a reload drops the writes that have not begun.
+  await waitFor(() => page.evaluate(isStored, body), { otherwise: `${url} is not in the store` });
   await page.reload();
+}
+
+/** Whether committed pieces make up the body. It runs in the page. */
+async function isStored(body: Uint8Array): Promise<boolean> {
+  const values = await new Promise<unknown[]>((resolve) => {
+    const opening = indexedDB.open("rivulet");
+    // Only Rivulet may create the database.
+    opening.onupgradeneeded = () => opening.transaction?.abort();
+    opening.onerror = () => resolve([]);
+    opening.onsuccess = () => {
+      const reading = opening.result.transaction("pieces").objectStore("pieces").getAll();
+      reading.onsuccess = () => resolve(reading.result);
+      opening.result.close();
+    };
+  });
+  const pieces = values.filter(
+    (value): value is Uint8Array => value instanceof Uint8Array && value.length > 0,
+  );
+  for (let start = 0; start < body.length; ) {
+    const next = pieces.find((piece) => piece.every((byte, at) => byte === body[start + at]));
+    if (!next) return false;
+    start += next.length;
+  }
+  return true;
 }
 
 export function text(body: string): Uint8Array {

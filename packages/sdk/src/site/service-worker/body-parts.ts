@@ -11,8 +11,8 @@ import type { ListedFile } from "./listed-files.ts";
 const BATCH_BYTES = 1 * MIB;
 /** A part of a piece of this size is worth keeping until another response completes it. */
 const LARGE_PIECE_BYTES = 256 * KIB;
-/** A read waits behind the transactions of all tabs, and that of a frozen tab may never end. */
-const READ_WITHIN_MS = 2 * second;
+/** A read waits behind the writes of all tabs. On a busy disk those take seconds; that of a frozen tab may never end. */
+const READ_WITHIN_MS = 10 * second;
 
 /** The stored pieces with these hashes; none if the store fails or is late. */
 async function readInTime(hashes: readonly string[]): Promise<(Uint8Array | undefined)[]> {
