@@ -14,7 +14,7 @@ const PROCESSES = 2 + CORES;
 const packageCommand = (path) => [process.execPath, join(root, "node_modules", path)];
 
 /**
- * `takes(file, isFull)`: the test files that are its own; a stage without them checks the whole tree, and counts as one.
+ * `takes`: the test files that are its own; a stage without them checks the whole tree, and counts as one.
  * `command(tests, folder)`: what to run; `folder` has the compiled tests.
  * `isParallel`: it runs at the same time as the stage before it.
  * `isOnline`: it uses the npm registry.
@@ -51,14 +51,13 @@ export const STAGES = [
   },
   {
     name: "e2e",
-    takes: (file, isFull) => isPageTest(file) && !isRealTimeTest(file, isFull),
+    takes: (file) => isPageTest(file) && !isRealTimeTest(file),
     // Files that share a process share its browser, too. One process a core: starved pages miss their deadlines.
     command: (tests, folder) => nodeTest(writeQueue(tests, folder, CORES), CORES),
   },
   {
     // Their viewers race the product's own deadlines, and need all cores for that.
     name: "real-time",
-    isFull: true,
     takes: isRealTimeTest,
     command: (tests, folder) => nodeTest(writeQueue(tests, folder, 1), 1),
   },
@@ -108,10 +107,14 @@ function isPageTest(file) {
   return file.startsWith("test/e2e/");
 }
 
-/** Without `--full` the site's two files have only a light scenario each, and run beside the others. */
-function isRealTimeTest(file, isFull) {
-  const heavyIfFull = ["test/e2e/site/first-visit-media.test.ts", "test/e2e/site/offload.test.ts"];
-  return file === "test/e2e/players/live-servers.full.test.ts" || (isFull && heavyIfFull.includes(file));
+const REAL_TIME_TESTS = [
+  "test/e2e/players/live-servers.full.test.ts",
+  "test/e2e/site/first-visit-media.test.ts",
+  "test/e2e/site/offload.test.ts",
+];
+
+function isRealTimeTest(file) {
+  return REAL_TIME_TESTS.includes(file);
 }
 
 function isInstallTest(file) {

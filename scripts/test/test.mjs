@@ -63,9 +63,7 @@ async function runAll() {
     request.only.length > 0 ? request.only.includes(name) : !isFull || request.full || !isWhole,
   );
   const files = findTests(request.paths, request.full).filter(
-    (file) =>
-      stages.some(({ takes }) => takes?.(file, request.full)) &&
-      (!request.part || partOf(file) === request.part),
+    (file) => stages.some(({ takes }) => takes?.(file)) && (!request.part || partOf(file) === request.part),
   );
   if (!isWhole && files.length === 0)
     throw new SetupError(`No test file's path contains "${request.paths}".`);
@@ -134,7 +132,7 @@ async function prepare(files) {
 }
 
 async function runStage(stage, tests) {
-  const own = stage.takes && tests.filter(({ file }) => stage.takes(file, request.full));
+  const own = stage.takes && tests.filter(({ file }) => stage.takes(file));
   if (own?.length === 0) return;
   const stageStartedAt = performance.now();
   if (request.verbose) console.log(`${stage.name} …`);
