@@ -45,10 +45,13 @@ test("it accounts for every byte of a response, and names the peers", async (t) 
   const { rivulet } = visit({ options: { debug: "response, peers, origin", patienceMs: 60_000 } });
   await peersHave(rivulet, "/video.mp4", 0, VIDEO.length);
   await bytesIn(await rivulet.fetch("/video.mp4"));
+  const inNamespace = (name: string) => lines.filter((line) => line.startsWith(`[rivulet:${name}]`));
+  assert.deepEqual(
+    inNamespace("peers").filter((line) => !line.includes("signaling")),
+    [`[rivulet:peers] ${seeder.stats.peer.slice(0, 8)} connected`],
+  );
   // A pause of the process splits the summary. Its last part is written on closing.
   await rivulet.destroy();
-  const inNamespace = (name: string) => lines.filter((line) => line.startsWith(`[rivulet:${name}]`));
-  assert.ok(inNamespace("peers").includes(`[rivulet:peers] ${seeder.stats.peer.slice(0, 8)} connected`));
   assert.deepEqual(inNamespace("origin"), []);
   const parts = inNamespace("response").map((line) => {
     const [, size, kilo] = / video\.mp4: ([\d.]+) (k?)B from peers$/.exec(line) ?? assert.fail(line);
