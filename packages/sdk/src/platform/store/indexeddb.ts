@@ -6,6 +6,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
 import { type Connection, connect } from "./connection.ts";
+import { DEADLINE_MS, withDeadline } from "./deadline.ts";
 import {
   commit,
   indexKey,
@@ -29,11 +30,18 @@ export interface IndexedDbStoreOptions {
   readonly pendingBytes?: number;
   /** How old the knowledge of what other tabs stored may be, ms. */
   readonly refreshMs?: number;
+  /** When a read counts as a miss, and a write as failed, ms. */
+  readonly deadlineMs?: number;
   /** Called once, with `storage-full` or `storage-unavailable`, when pieces first have to stay in memory. */
   readonly onProblem: (error: RivuletError) => void;
 }
 
-const DEFAULTS = { memoryBytes: 32 * MIB, pendingBytes: 32 * MIB, refreshMs: 5 * second };
+const DEFAULTS = {
+  memoryBytes: 32 * MIB,
+  pendingBytes: 32 * MIB,
+  refreshMs: 5 * second,
+  deadlineMs: DEADLINE_MS,
+};
 
 /** Uses are collected for this long before they are written. */
 const USE_DELAY_MS = 10 * second;
@@ -58,7 +66,7 @@ const OVERSIZED_SHARE = 1 / 4;
  */
 export class IndexedDbStore implements PieceStore {
   readonly #options: IndexedDbStoreOptions & typeof DEFAULTS;
-  readonly #database: Connection;
+  #database: Connection;
   readonly #index = new PieceIndex(Date.now);
   readonly #memory: ByteCache<string>;
   /** Waiting to be written, or being written. */
@@ -93,7 +101,9 @@ export class IndexedDbStore implements PieceStore {
   static async open(options: IndexedDbStoreOptions): Promise<IndexedDbStore> {
     try {
       const store = new IndexedDbStore(options);
+      // The caller has its own, longer limit for this first read.
       await store.#refresh();
+      store.#database = withDeadline(store.#database, store.#options.deadlineMs);
       return store;
     } catch (cause) {
       throw new RivuletError("storage-unavailable", `IndexedDB cannot be used here: ${cause}`, { cause });

@@ -1,7 +1,7 @@
 import { KIB, MIB, toHex } from "../../base/bytes.ts";
-import { second } from "../../base/time.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import type { BodyPart } from "../../page/tabs/resumable-body.ts";
+import { DEADLINE_MS } from "../../platform/store/deadline.ts";
 import { readPieces } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import { hashOf, matchesHash } from "../piece-hashes.ts";
@@ -11,12 +11,10 @@ import type { ListedFile } from "./listed-files.ts";
 const BATCH_BYTES = 1 * MIB;
 /** A part of a piece of this size is worth keeping until another response completes it. */
 const LARGE_PIECE_BYTES = 256 * KIB;
-/** A read waits behind the writes of all tabs. On a busy disk those take seconds; that of a frozen tab may never end. */
-const READ_WITHIN_MS = 10 * second;
 
 /** The stored pieces with these hashes; none if the store fails or is late. */
 async function readInTime(hashes: readonly string[]): Promise<(Uint8Array | undefined)[]> {
-  return (await resultWithin(READ_WITHIN_MS, readPieces(hashes)).catch(() => undefined)) ?? [];
+  return (await resultWithin(DEADLINE_MS, readPieces(hashes)).catch(() => undefined)) ?? [];
 }
 
 /**
