@@ -4,7 +4,7 @@ import { after, afterEach, before, describe, it, type TestContext } from "node:t
 import { casesOf, fullTest } from "../../support/full.ts";
 import { bundlePage } from "../../support/pages/bundle-page.ts";
 import { openStage, type Stage, type Viewer, withFixedDeadlines } from "../../support/pages/stage.ts";
-import { stats, waitForStats } from "../../support/pages/visit.ts";
+import { waitForStats } from "../../support/pages/visit.ts";
 import type { Fault } from "../../support/test-origin-faults.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import type { Observed, Observer, PlayerName, RunOptions, SourceName } from "./support/observed-page.ts";
@@ -12,8 +12,13 @@ import { mediaFiles, mediaPlaylists } from "./support/player-page-media.ts";
 
 declare const window: { readonly observer: Observer };
 
-const HLS = { script: "hls.js/dist/hls.min.js", playlist: "stream.m3u8", first: "stream-1.ts" };
-const DASH = { playlist: "segments.mpd", first: "video-1.m4s" };
+const HLS = {
+  script: "hls.js/dist/hls.min.js",
+  playlist: "stream.m3u8",
+  first: "stream-1.ts",
+  last: "stream-4.ts",
+};
+const DASH = { playlist: "segments.mpd", first: "video-1.m4s", last: "video-4.m4s" };
 const PLAYERS: Record<PlayerName, typeof HLS> = {
   "hls.js": HLS,
   "hls.js with progressive loading": HLS,
@@ -67,7 +72,7 @@ const load = (viewer: Viewer, options: RunOptions) => observe(viewer, options, (
 
 for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
   describe(`the adapter of ${player}`, () => {
-    const { script, playlist, first } = PLAYERS[player];
+    const { script, playlist, first, last } = PLAYERS[player];
     let stage: Stage;
     before(async () => {
       stage = await openStage({ sizes: {}, files: mediaFiles(), cacheControl: "no-cache" });
@@ -144,9 +149,10 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
       const [seeder, second] = [await open(t, "/peer.html"), await open(t, "/peer.html")];
       await waitForStats(second, ({ peers }) => peers.length > 0);
       assert.deepEqual(failed(await eventsOf(second, "tag")), failed(failures));
-      for (const viewer of [seeder, second])
-        assert.deepEqual((await load(viewer, { player, source: "tag" })).events, events);
-      assert.ok((await stats(second)).peerBytes > 0);
+      assert.deepEqual((await load(seeder, { player, source: "tag" })).events, events);
+      // With so short a buffer, the origin could win the race for every segment.
+      stage.origin.faults.set(`/assets/${last}`, { silent: true });
+      assert.deepEqual((await load(second, { player, source: "tag" })).events, events);
     });
 
     it("ends prefetching when the player is destroyed", async (t) => {
