@@ -80,16 +80,17 @@ for (const browser of casesOf(BROWSERS))
       `byFetch("${name}.data")`,
       `byXhr("${name}.data?xhr", "${name === "data" ? "blob" : "arraybuffer"}")`,
     ]);
-    const ended = ["abort", "reopen", "timeout"].map(
-      (end) => `byXhr("stalled.data?${end}", "arraybuffer", "${end}")`,
-    );
+    const ended = [
+      ...["abort", "reopen"].map((end) => `byXhr("stalled.data?${end}", "arraybuffer", "${end}")`),
+      'byXhr("late.data", "arraybuffer", "timeout")',
+    ];
     const others = [
       'byFetch("stalled.data", "abort")',
       'byFetch("data.data?byob", "byob")',
       'byWasm("c.wasm", "stack")',
     ];
     const files = Object.fromEntries(
-      ["data", "cut", "missing", "down", "stalled"].map((name) => [`${name}.data`, DATA]),
+      ["data", "cut", "missing", "down", "stalled", "late"].map((name) => [`${name}.data`, DATA]),
     );
     const site = await openSite(t, browser, {
       ...files,
@@ -100,12 +101,17 @@ for (const browser of casesOf(BROWSERS))
       .set("/cut.data", { cutAfterBytes: 2 * MIB })
       .set("/missing.data", { status: 404 })
       .set("/down.data", { down: true })
-      .set("/stalled.data", { stallAfterBytes: 2 * MIB });
+      .set("/stalled.data", { stallAfterBytes: 2 * MIB })
+      .set("/late.data", { stallAfterBytes: 2 * MIB });
     const visit = async (path: string) => {
       site.origin.log.reset();
       const seen = await seenBy(site.visit(path));
+      // The timeout may end this request while it is still queued in the browser.
+      assert.ok(site.origin.log.requests("/late.data").length <= 1);
       // Browsers repeat a request whose connection was dropped, as often as they have connections.
-      const requests = site.origin.log.requests().filter((one) => /(?<!down)\.(data|wasm)$/.test(one.path));
+      const requests = site.origin.log
+        .requests()
+        .filter((one) => /(?<!down|late)\.(data|wasm)$/.test(one.path));
       // Firefox sends its own Priority header with `fetch`, and none with an XMLHttpRequest.
       const sent = requests.map(({ path, headers }) =>
         JSON.stringify([path, { ...headers, referer: Boolean(headers.referer), priority: undefined }]),
