@@ -71,16 +71,12 @@ export function assertSame(
   // Of a compressed file, the fallback for late peers requests the whole instead of a range.
   const fallbackBytes = Math.max(rivulet.load.rangeBytes, file.isCompressed ? plain.load.bytes : 0);
   const lostBytes = isStale ? Math.min(fallbackBytes, bytes.length) : 0;
-  // An origin that seems distant gets a second range request before its first response shows that it ignores them.
-  const rangeRequests = rivulet.load.requests.filter((request) => request.includes("bytes=")).length;
-  const repeatedBytes = canPeersHelp && file.ranges === "none" && rangeRequests > 1 ? plain.load.bytes : 0;
   // A range that began with a peer's bytes ends with a whole piece.
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
   // A download that peers completed is compared with a whole one, not with the half that failed.
   const isRescued = file.trouble === "broken" && rivulet.seen.response && !plain.seen.response;
   const plainBytes = (isRescued ? 2 : 1) * plain.load.bytes;
-  const allowedBytes = 1.05 * plainBytes + Math.max(lostBytes, repeatedBytes) + roundedBytes;
-  assert.ok(rivulet.load.bytes <= allowedBytes, `More bytes: ${what}`);
+  assert.ok(rivulet.load.bytes - lostBytes - roundedBytes <= 1.05 * plainBytes, `More bytes: ${what}`);
   // When peers send parts of a file, the origin gets range requests.
   const ranges = canPeersHelp ? bytes.length / PIECE_BYTES : 0;
   assert.ok(
