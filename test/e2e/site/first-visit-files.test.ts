@@ -106,17 +106,20 @@ for (const browser of casesOf(BROWSERS))
     const visit = async (path: string) => {
       site.origin.log.reset();
       const seen = await seenBy(site.visit(path));
-      // The timeout may end this request while it is still queued in the browser.
-      assert.ok(site.origin.log.requests("/late.data").length <= 1);
       // Browsers repeat a request whose connection was dropped, as often as they have connections.
-      const requests = site.origin.log
-        .requests()
-        .filter((one) => /(?<!down|late)\.(data|wasm)$/.test(one.path));
+      const requests = site.origin.log.requests().filter((one) => /(?<!down)\.(data|wasm)$/.test(one.path));
       // Firefox sends its own Priority header with `fetch`, and none with an XMLHttpRequest.
-      const sent = requests.map(({ path, headers }) =>
-        JSON.stringify([path, { ...headers, referer: Boolean(headers.referer), priority: undefined }]),
+      const all = requests.map(({ path, headers }) =>
+        JSON.stringify(
+          [path, { ...headers, referer: Boolean(headers.referer), priority: undefined }],
+          sortedKeys,
+        ),
       );
-      return { seen, sent: sent.map((text) => JSON.stringify(JSON.parse(text), sortedKeys)).sort() };
+      // The timeout may end its request while that is still queued in the browser. Otherwise it is like the stalled ones.
+      const [late, ...repeated] = all.filter((one) => one.includes("/late.data"));
+      assert.deepEqual(repeated, []);
+      if (late) assert.ok(all.includes(late.replace("/late.data", "/stalled.data")), late);
+      return { seen, sent: all.filter((one) => one !== late).sort() };
     };
     assert.deepEqual(await visit("/index.html"), await visit("/index.plain.html"));
   });
