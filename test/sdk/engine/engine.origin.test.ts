@@ -452,16 +452,22 @@ test("an origin that ignores Range gets one request for the whole resource, what
   assert.equal(of(stage.effects, "fetch-origin").length, 2);
 });
 
-test("a file's second range waits until the origin has shown that it accepts ranges", () => {
-  const stage = new Stage();
-  stage.input({ type: "tracker", tracker: { state: "down" } });
-  stage.add(CONTENT, [2, 3, 4, 5, 6, 7, 8, 9]);
-  const [first, ...others] = of(stage.want({}, { firstByteMs: 0 }), "fetch-origin");
-  assert.deepEqual([first?.first, others], [0, []]);
-  stage.input({ type: "origin-piece", fetch: first?.fetch ?? 0, piece: 0, data: { byteLength: CHUNK } });
-  stage.wait(100);
-  assert.equal(of(stage.effects, "fetch-origin")[1]?.first, 10);
-});
+for (const responseMs of [undefined, 15, 150])
+  test(`a file's second range waits until the origin has shown that it accepts ranges (response time ${responseMs ?? "unknown"})`, () => {
+    const stage = new Stage();
+    stage.input({ type: "tracker", tracker: { state: "down" } });
+    if (responseMs)
+      stage.input({
+        type: "origin-measured",
+        speed: { bytesPerSecond: 5_000_000, responseMs, trustedMs: 3000 },
+      });
+    stage.add(CONTENT, [2, 3, 4, 5, 6, 7, 8, 9]);
+    const [first, ...others] = of(stage.want({}, { firstByteMs: 0 }), "fetch-origin");
+    assert.deepEqual([first?.first, others], [0, []]);
+    stage.input({ type: "origin-piece", fetch: first?.fetch ?? 0, piece: 0, data: { byteLength: CHUNK } });
+    stage.wait(100);
+    assert.equal(of(stage.effects, "fetch-origin")[1]?.first, 10);
+  });
 
 test("a small gap of stored pieces is not worth a second request", () => {
   const stage = new Stage();

@@ -191,9 +191,8 @@ function originRuns(
     if (isStreamed && origin.active.some((fetch) => fetch.whole && fetch.resource === resource)) continue;
     // More requests would only slow down the earliest piece.
     if (need === "queued" && (inFlight.get(resource) ?? 0) >= options.assignmentBlockBytes) continue;
-    // An origin that ignores `Range` would send the whole file each time. Wait to find out, unless it is distant.
-    const mayIgnoreRanges =
-      !origin.status(resource).hasSent && (context.originSpeed?.responseMs ?? 0) <= FAR_ORIGIN_MS;
+    // An origin that ignores `Range` would send the whole file each time. Wait to find out.
+    const mayIgnoreRanges = !origin.status(resource).hasSent;
     if (need === "queued" && window.kind === "file" && inFlight.has(resource) && mayIgnoreRanges) continue;
     // A fixed deadline leaves no time for short ranges once a piece has fallen back.
     const maxSharedBytes = window.isMeasured ? sharedRunBytes(input, window) : Number.POSITIVE_INFINITY;
