@@ -162,6 +162,19 @@ function sharedRunBytes(
   );
 }
 
+/** An origin may have sent much of a file of this size before a cancellation reaches it. */
+const SMALL_FILE_BYTES = 4 * MIB;
+
+/**
+ * An origin that ignores `Range` sends the whole file for each range, so further ranges wait for its first response.
+ * Those of a large file do not wait for a distant origin: they would be late, and a cancellation wastes little of it.
+ */
+function awaitsFirstResponse({ transfer, context }: OriginPlanInput, resource: number): boolean {
+  const isFar = (context.originSpeed?.responseMs ?? 0) > FAR_ORIGIN_MS;
+  const isLarge = transfer.geometry.resource(resource).sizeBytes > SMALL_FILE_BYTES;
+  return !transfer.origin.status(resource).hasSent && !(isFar && isLarge);
+}
+
 /** The ranges to request, earliest deadline first. Adjacent needed pieces of one resource form one range. */
 function originRuns(
   input: OriginPlanInput,
@@ -191,9 +204,8 @@ function originRuns(
     if (isStreamed && origin.active.some((fetch) => fetch.whole && fetch.resource === resource)) continue;
     // More requests would only slow down the earliest piece.
     if (need === "queued" && (inFlight.get(resource) ?? 0) >= options.assignmentBlockBytes) continue;
-    // An origin that ignores `Range` would send the whole file each time. Wait to find out.
-    const mayIgnoreRanges = !origin.status(resource).hasSent;
-    if (need === "queued" && window.kind === "file" && inFlight.has(resource) && mayIgnoreRanges) continue;
+    const isNextRange = need === "queued" && window.kind === "file" && inFlight.has(resource);
+    if (isNextRange && awaitsFirstResponse(input, resource)) continue;
     // A fixed deadline leaves no time for short ranges once a piece has fallen back.
     const maxSharedBytes = window.isMeasured ? sharedRunBytes(input, window) : Number.POSITIVE_INFINITY;
     const isStalled = origin.deliveryMs(0, context) >= MAX_LEAD_MS;
