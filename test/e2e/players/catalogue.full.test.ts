@@ -7,7 +7,7 @@ import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { complaints, openCdnStage, watch } from "./support/cdn-stage.ts";
-import { longFiles, longPlaylists } from "./support/long-video.ts";
+import { LONG_SECONDS, longFiles, longPlaylists } from "./support/long-video.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 const [TAGS = ""] = /(<script src=.*\n)+/.exec(readFileSync(new URL("docs/video.md", ROOT), "utf8")) ?? [];
@@ -64,7 +64,8 @@ test("one tag serves a catalogue, and the service hashes only the title that two
   await play(second, 742);
   await waitForStats(second, ({ peers }) => peers.length > 0);
   await second.page.evaluate("hls.config.maxMaxBufferLength = 600");
-  await watch(second);
+  // Fast playback would shorten each deadline to about the time that the service needs to hash a segment.
+  await watch(second, LONG_SECONDS, 1);
   const { peerBytes } = await stats(second);
   t.diagnostic(`${peerBytes} of ${titleBytes} bytes came from the peer`);
   // The video is a loop, so a third of its pieces are repeats and come from the store.

@@ -78,11 +78,15 @@ export function exampleOf(heading: string, language: string, path = "docs/player
 export const PEERS_MODULE = exampleOf("Video players", "js");
 
 /**
- * Lets the page's player load the whole video. Playback is fast while much is buffered, and rests otherwise, so that no
- * deadline depends on the speed of the machine.
+ * Lets the page's player load the whole video. Playback runs at `rate` while much is buffered, and rests otherwise, so that
+ * a slow machine does not drain the buffer.
  */
-export async function watch({ page, console: lines }: Viewer, seconds = LONG_SECONDS): Promise<void> {
-  const step = (seconds: number) => {
+export async function watch(
+  { page, console: lines }: Viewer,
+  seconds = LONG_SECONDS,
+  rate = 16,
+): Promise<void> {
+  const step = (seconds: number, rate: number) => {
     const find = (root: ParentNode): HTMLVideoElement | undefined =>
       root.querySelector("video") ??
       Array.from(root.querySelectorAll("*"), ({ shadowRoot }) => shadowRoot && find(shadowRoot)).find(
@@ -95,15 +99,17 @@ export async function watch({ page, console: lines }: Viewer, seconds = LONG_SEC
     const end = buffered.length > 0 ? buffered.end(buffered.length - 1) : 0;
     // hls.js stops loading if it is paused before the first video frame, at 0.08 s.
     const hasStarted = played.length > 0 && currentTime > 0.1;
-    Object.assign(video, { muted: true, playbackRate: end - currentTime > 24 ? 16 : 1 });
+    Object.assign(video, { muted: true, playbackRate: end - currentTime > 24 ? rate : 1 });
     if (hasStarted && end - currentTime <= 24) video.pause();
     else video.play().catch(() => undefined);
     return { isLoaded: hasStarted && end > seconds - 0.5, end, currentTime, error: error?.message };
   };
   const until = (state: ReturnType<typeof step>) => state?.isLoaded === true;
-  await waitFor(() => page.evaluate(step, seconds), { until, seconds: 60, otherwise: "Not loaded" }).catch(
-    (error: unknown) => assert.fail(`${error}\n${lines.join("\n")}`),
-  );
+  await waitFor(() => page.evaluate(step, seconds, rate), {
+    until,
+    seconds: 60,
+    otherwise: "Not loaded",
+  }).catch((error: unknown) => assert.fail(`${error}\n${lines.join("\n")}`));
 }
 
 /** Two viewers watch the video in turn; the second must get 80 % of it from the first. Returns both. */
