@@ -82,7 +82,7 @@ function isBuilt() {
   const outputs = [...packages.map((folder) => join(folder, "dist")), join(root, "demo/public/build")];
   const sources = [
     ...datesBelow(join(root, "demo/src")),
-    ...datesBelow(join(root, "scripts")),
+    ...datesBelow(join(root, "scripts/build")),
     ...packages.flatMap((folder) => [
       ...datesBelow(join(folder, "src")),
       dateOf(join(folder, "package.json")),

@@ -3,13 +3,14 @@ import { spawn } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { root } from "../root.mjs";
+import { startCpuMeter } from "./cpu-meter.mjs";
 
 const MARK = "RIVULET_TEST_STAGE";
 /** A stage that takes longer than this hangs, minutes; --full has the longest. */
 const LIMIT_MINUTES = 60;
 const running = new Set();
 
-/** @returns {Promise<{status: number, output: string}>} */
+/** @returns {Promise<{status: number, output: string, cpuSeconds: number}>} */
 export async function runChild({ command, args, env, onOutput }) {
   const mark = `${process.pid}-${running.size}-${Date.now()}`;
   // Programs disagree on which of the two wins; what is shown is a log.
@@ -22,6 +23,7 @@ export async function runChild({ command, args, env, onOutput }) {
   });
   const entry = { child, mark };
   running.add(entry);
+  const meter = startCpuMeter(child.pid);
   let output = "";
   const take = (text) => {
     output += text;
@@ -41,12 +43,14 @@ export async function runChild({ command, args, env, onOutput }) {
     });
     child.once("exit", (code) => resolve(code ?? 1));
   });
+  meter.stop();
+  const cpuSeconds = meter.seconds();
   // The last output may still be in the pipe, and a process left behind may keep the pipe open for ever.
   if (child.pid !== undefined) await Promise.race([closed, sleep(1000)]);
   clearTimeout(timer);
   await end(entry);
   running.delete(entry);
-  return { status, output };
+  return { status, output, cpuSeconds };
 }
 
 /** Ends what is running, for Ctrl-C. */

@@ -152,41 +152,8 @@ export function writeQueue(tests, outdir, processes) {
 /** The process runs all of `files`, and shares those that are `waiting` with other processes. */
 function writeRun(outdir, name, { files, waiting = [] }) {
   const run = join(outdir, `${name.replaceAll("/", "-")}.mjs`);
-  writeFileSync(run, scriptFor(files, waiting));
+  const library = JSON.stringify(new URL("run-files.mjs", import.meta.url));
+  const args = [outdir, files, waiting].map((value) => JSON.stringify(value)).join(", ");
+  writeFileSync(run, `import { runFiles } from ${library};\nawait runFiles(${args});\n`);
   return run;
-}
-
-/**
- * A suite for each file, so that what it sets up before and after its tests is for them alone. One is loaded after the other:
- * Node takes a file's tests for another's when both wait for the same module.
- */
-function scriptFor(files, waiting) {
-  return `import { mkdirSync } from "node:fs";
-import { after, describe } from "node:test";
-/** The end of the last suite. */
-let ended;
-const run = (file) =>
-  new Promise((loaded) => {
-    ended = new Promise((end) => {
-      describe(file, () => {
-        after(end);
-        return import("./" + file.replace(/ts$/, "mjs")).finally(loaded);
-      });
-    });
-  });
-/** The process that is first to make a file's folder runs the file. */
-const take = (file) => {
-  try {
-    mkdirSync(new URL(file.replaceAll("/", "-") + ".taken", import.meta.url));
-    return true;
-  } catch {
-    return false;
-  }
-};
-for (const file of ${JSON.stringify(files)}) await run(file);
-for (const file of ${JSON.stringify(waiting)}) {
-  await ended;
-  if (take(file)) await run(file);
-}
-`;
 }

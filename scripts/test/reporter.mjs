@@ -9,6 +9,9 @@ const isVerbose = process.env.RIVULET_TEST_VERBOSE === "1";
 /** Node's own closing counts, which come as diagnostics too. */
 const SUMMARY = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) /;
 
+/** The name of an empty suite that follows each file's, and is no test. */
+export const END_OF_FILE = "(end of file)";
+
 export default async function* report(events) {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   /** The names from the outermost suite, which is called as its file, to what runs now. */
@@ -17,6 +20,7 @@ export default async function* report(events) {
   // A test that only holds others is announced after them and not counted.
   let deepest = [];
   for await (const { type, data } of events) {
+    if (data?.name === END_OF_FILE) continue;
     if (type === "test:start") names = [...names.slice(0, data.nesting), data.name];
     if (type === "test:stdout" || type === "test:stderr") yield data.message;
     if (type === "test:diagnostic" && !SUMMARY.test(data.message)) yield `ℹ ${data.message}\n`;

@@ -6,6 +6,8 @@ import { SetupError } from "../setup/download.mjs";
 import { ensureBuilt, ensureInstalled, ensureTestPackages, TEST_PACKAGES } from "../setup/ensure.mjs";
 import { ensureProgram } from "../setup/programs.mjs";
 import { endAll, runChild } from "./child.mjs";
+import { dearestFiles } from "./costs.mjs";
+import { canMeasureCpu } from "./cpu-meter.mjs";
 import { compileTests, findTests } from "./files.mjs";
 import { PART_NAMES, partOf } from "./parts.mjs";
 import { isBrowserTest, STAGES } from "./stages.mjs";
@@ -20,7 +22,7 @@ The packages are then built only if one of those tests uses the build.
                 older versions of players and clients, the deployment recipes, and the install stage
   --part NAME   a part of --full: ${PART_NAMES.join(", ")}
   --only STAGE  one of ${STAGES.map(({ name }) => name).join(", ")}; may be repeated
-  --verbose     print each test with its duration and output
+  --verbose     print each test with its duration and output, and each file's CPU time
   --watch       run again whenever a source or a test changes
 
 The exit code is 0 when all passed, 1 when something failed, 2 for invalid arguments, and 3 when some tests did not run
@@ -30,7 +32,7 @@ const request = readArguments(process.argv.slice(2));
 if (request.watch) await watchTests(process.argv.slice(2).filter((argument) => argument !== "--watch"));
 
 const startedAt = performance.now();
-const totals = { passed: 0, failed: 0, notRun: 0 };
+const totals = { passed: 0, failed: 0, notRun: 0, cpuSeconds: 0 };
 /** Everything that a test leaves in the system's temporary folder ends up in here. */
 const folder = mkdtempSync(join(tmpdir(), "rivulet-test-"));
 // Some tests run programs as another user, who needs access.
@@ -74,6 +76,7 @@ async function runAll() {
   const testing = stages.filter(({ takes }) => takes);
   if (request.full) await runParts(testing, tests);
   else await runStages(testing, tests);
+  if (canMeasureCpu) process.stdout.write(dearestFiles(join(folder, "compiled"), request.verbose));
   if (totals.notRun > 0)
     console.log(`\n${totals.notRun} test file(s) did not run, because the programs named above are missing.`);
   finish("", totals.failed > 0 ? 1 : totals.notRun > 0 ? 3 : 0);
@@ -139,7 +142,7 @@ async function runStage(stage, tests) {
   const temporary = join(folder, stage.name);
   mkdirSync(temporary, { recursive: true });
   const [program, ...args] = stage.command(own, join(folder, "compiled"));
-  const { status, output } = await runChild({
+  const { status, output, cpuSeconds } = await runChild({
     command: program,
     args,
     env: {
@@ -156,8 +159,9 @@ async function runStage(stage, tests) {
   const { passed, failed, note } = own ? countsOf(status, output) : countAsOne(status);
   totals.passed += passed;
   totals.failed += failed;
+  totals.cpuSeconds += cpuSeconds;
   const state = failed === 0 ? "ok    " : "FAILED";
-  console.log(`${stage.name.padEnd(10)} ${state} ${seconds(stageStartedAt).padStart(7)} s  ${note}`);
+  console.log(`${stage.name.padEnd(10)} ${state} ${times(stageStartedAt, cpuSeconds)}  ${note}`.trimEnd());
   if (request.verbose) return;
   if (failed > 0) console.log(`\n${output.trimEnd()}\n`);
 }
@@ -179,8 +183,9 @@ function countsOf(status, output) {
   };
 }
 
-function seconds(since) {
-  return ((performance.now() - since) / 1000).toFixed(1);
+function times(since, cpuSeconds) {
+  const column = (seconds) => `${seconds.toFixed(1).padStart(7)} s`;
+  return column((performance.now() - since) / 1000) + (canMeasureCpu ? ` ${column(cpuSeconds)} CPU` : "");
 }
 
 function readArguments(args) {
@@ -209,7 +214,7 @@ function finish(message, code) {
   if (message) console.log(message);
   if (code !== 2 && message !== USAGE) {
     const notRun = totals.notRun === 0 ? "" : `, ${totals.notRun} skipped`;
-    console.log(`in all            ${seconds(startedAt).padStart(7)} s`);
+    console.log(`in all            ${times(startedAt, totals.cpuSeconds)}`);
     console.log(`${totals.passed} passed, ${totals.failed} failed${notRun}`);
   }
   process.exit(code);

@@ -1,0 +1,53 @@
+// The CPU time of a process and its descendants, such as browsers and servers. It needs Linux's /proc.
+import { readdirSync, readFileSync } from "node:fs";
+
+export const canMeasureCpu = process.platform === "linux";
+
+/** USER_HZ, which is 100 on every architecture that Node supports. */
+const TICKS_PER_SECOND = 100;
+const SAMPLE_MS = 500;
+
+/**
+ * A browser ends without waiting for its renderers, whose time then leaves the tree. So the meter samples the tree, and
+ * adds up the increases.
+ * @param {number} pid
+ * @returns {{seconds(): number, stop(): void}} `seconds`: since the process started; 0 where it cannot be measured.
+ */
+export function startCpuMeter(pid) {
+  let total = 0;
+  let last = 0;
+  const sample = () => {
+    const now = canMeasureCpu ? ticksOfTree(pid) : 0;
+    total += Math.max(0, now - last);
+    last = now;
+    return total / TICKS_PER_SECOND;
+  };
+  const timer = setInterval(sample, SAMPLE_MS).unref();
+  return { seconds: sample, stop: () => clearInterval(timer) };
+}
+
+/** @param {number} root */
+function ticksOfTree(root) {
+  const processes = readdirSync("/proc")
+    .filter((name) => /^\d+$/.test(name))
+    .flatMap(readProcess);
+  const tree = processes.filter(({ pid }) => pid === root);
+  for (const { pid } of tree) tree.push(...processes.filter(({ parent }) => parent === pid));
+  return tree.reduce((sum, { ticks }) => sum + ticks, 0);
+}
+
+/**
+ * See proc_pid_stat(5). The ticks are utime, stime, cutime and cstime.
+ * @param {string} pid
+ */
+function readProcess(pid) {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
+    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
+    return [{ pid: Number(pid), parent: Number(fields[1]), ticks }];
+  } catch {
+    // It has ended since the listing.
+    return [];
+  }
+}

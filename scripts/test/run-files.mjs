@@ -1,0 +1,50 @@
+// What a test process does: it runs compiled test files one after the other, and records the time that each takes.
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { after, describe } from "node:test";
+import { pathToFileURL } from "node:url";
+import { recordCost } from "./costs.mjs";
+import { startCpuMeter } from "./cpu-meter.mjs";
+import { END_OF_FILE } from "./reporter.mjs";
+
+/**
+ * @param {string} folder has the compiled tests
+ * @param {string[]} files this process runs all of them
+ * @param {string[]} waiting it shares these with other processes
+ */
+export async function runFiles(folder, files, waiting) {
+  const meter = startCpuMeter(process.pid);
+  // The first file pays for the start of the process.
+  let before = { cpuSeconds: 0, seconds: 0 };
+  const run = async (file) => {
+    await runFile(folder, file);
+    const now = { cpuSeconds: meter.seconds(), seconds: process.uptime() };
+    recordCost(folder, {
+      file,
+      cpuSeconds: now.cpuSeconds - before.cpuSeconds,
+      seconds: now.seconds - before.seconds,
+    });
+    before = now;
+  };
+  for (const file of files) await run(file);
+  for (const file of waiting) if (take(folder, file)) await run(file);
+}
+
+/**
+ * A suite for each file, so that what it sets up before and after its tests is for them alone. Resolves when the suite
+ * has ended, however it ends: Node runs suites in order, and so the empty one behind it.
+ */
+function runFile(folder, file) {
+  describe(file, () => import(pathToFileURL(join(folder, file.replace(/ts$/, "mjs"))).href));
+  return new Promise((ended) => describe(END_OF_FILE, () => after(ended)));
+}
+
+/** The process that is first to make a file's folder runs the file. */
+function take(folder, file) {
+  try {
+    mkdirSync(join(folder, `${file.replaceAll("/", "-")}.taken`));
+    return true;
+  } catch {
+    return false;
+  }
+}
