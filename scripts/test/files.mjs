@@ -43,7 +43,7 @@ const toPath = (file) => file.replaceAll("\\", "/");
 
 /**
  * Compiles test files into a folder.
- * @returns {Promise<{file: string, needs: Set<string>, needsBuild: boolean, isAlone: boolean}[]>} `needs`: names of scripts/setup/programs.mjs, and of folders with others' packages.
+ * @returns {Promise<{file: string, needs: Set<string>, needsBuild: boolean, isAlone: boolean, isSeeded: boolean}[]>} `needs`: names of scripts/setup/programs.mjs, and of folders with others' packages.
  */
 export async function compileTests(files, outdir) {
   const { build } = await import("esbuild");
@@ -103,6 +103,7 @@ function needsOf(file, inputs) {
     needs,
     needsBuild: own.some(({ build }) => build),
     isAlone: found.has("test/support/own-process.ts"),
+    isSeeded: found.has("test/support/seeds.ts"),
   };
 }
 
@@ -120,7 +121,7 @@ function ownNeedsOf(file) {
 
 /**
  * Writes a script for each process: one for the tests that `together` gives the same name, and one for each isolated test.
- * They start in the order of `tests`.
+ * Those with most files start first: a long one that started last would leave the other cores idle.
  */
 export function writeRuns(tests, outdir, together) {
   const runs = new Map();
@@ -129,9 +130,9 @@ export function writeRuns(tests, outdir, together) {
     runs.set(name, [...(runs.get(name) ?? []), test.file]);
   }
   // Node starts them in the order of their names.
-  return [...runs].map(([name, files], at) =>
-    writeRun(outdir, `${String(at).padStart(3, "0")}-${name}`, { files }),
-  );
+  return [...runs]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([name, files], at) => writeRun(outdir, `${String(at).padStart(3, "0")}-${name}`, { files }));
 }
 
 /**

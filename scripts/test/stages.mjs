@@ -8,14 +8,12 @@ const minute = 60_000;
 /** For a process and all that it tests. */
 const LIMIT = 40 * minute;
 const CORES = availableParallelism();
-/** More than cores, because about half of the processes wait. */
-const PROCESSES = 2 + CORES;
 /** Run through Node, not from node_modules/.bin: not every package marks its command as executable. */
 const packageCommand = (path) => [process.execPath, join(root, "node_modules", path)];
 
 /**
  * `takes`: the test files that are its own; a stage without them checks the whole tree, and counts as one.
- * `command(tests, folder)`: what to run; `folder` has the compiled tests.
+ * `command(tests, folder, jobs)`: what to run; `folder` has the compiled tests, and `jobs` limits its processes.
  * `isParallel`: it runs at the same time as the stage before it.
  * `isOnline`: it uses the npm registry.
  * `isFull`: it runs with `--full`, or when it or one of its tests is named.
@@ -31,12 +29,14 @@ export const STAGES = [
   {
     name: "unit",
     takes: (file) => !isBrowserTest(file) && !isPageTest(file) && !isInstallTest(file),
-    command: (tests, folder) =>
+    // More processes than cores, because some wait for sockets and programs.
+    command: (tests, folder, jobs = CORES + 2) =>
       nodeTest(
         // A single folder would leave the other cores idle.
         new Set(tests.map(processOf)).size === 1
-          ? writeQueue(tests, folder, CORES)
-          : writeRuns(longestFirst(tests), folder, processOf),
+          ? writeQueue(tests, folder, Math.min(jobs, CORES))
+          : writeRuns(tests, folder, processOf),
+        jobs,
       ),
   },
   {
@@ -51,15 +51,9 @@ export const STAGES = [
   },
   {
     name: "e2e",
-    takes: (file) => isPageTest(file) && !isRealTimeTest(file),
-    // Files that share a process share its browser, too. One process a core: starved pages miss their deadlines.
-    command: (tests, folder) => nodeTest(writeQueue(tests, folder, CORES), CORES),
-  },
-  {
-    // Their viewers race the product's own deadlines, and need all cores for that.
-    name: "real-time",
-    takes: isRealTimeTest,
-    command: (tests, folder) => nodeTest(writeQueue(tests, folder, 1), 1),
+    takes: isPageTest,
+    // Files that share a process share its browser, too.
+    command: (tests, folder, jobs = CORES + 1) => nodeTest(writeQueue(tests, folder, jobs), jobs),
   },
   {
     // Projects outside the repository, which get their other packages from the registry.
@@ -67,36 +61,16 @@ export const STAGES = [
     isFull: true,
     isOnline: true,
     takes: isInstallTest,
-    command: (tests, folder) => nodeTest(writeQueue(tests, folder, CORES)),
+    command: (tests, folder, jobs = CORES + 1) => nodeTest(writeQueue(tests, folder, jobs), jobs),
   },
 ];
 
 /**
- * Folders that share one process with their subfolders, so that V8 optimises their code once. They start first, in this
- * order: a long one that started last would leave the other cores idle.
+ * Names a unit test's process. A folder such as test/sdk/client shares one with its subfolders, so that V8 optimises
+ * their code once. The order is the same in every run, and so is the effect of a global that a test did not restore.
  */
-const LONG_FOLDERS = [
-  "simulator",
-  "signaling/services/manifests",
-  "sdk/share",
-  "sdk/video",
-  "sdk/client",
-  "sdk/room",
-  "sdk/engine",
-  "demo",
-].map((name) => `test/${name}/`);
-
-const longFolderOf = ({ file }) => LONG_FOLDERS.find((folder) => file.startsWith(folder));
-
-function longestFirst(tests) {
-  const rank = (test) =>
-    longFolderOf(test) ? LONG_FOLDERS.indexOf(longFolderOf(test)) : LONG_FOLDERS.length;
-  return [...tests].sort((a, b) => rank(a) - rank(b));
-}
-
-/** Names a unit test's process. Elsewhere a test that drives a program gets its own, because it mostly waits. */
-function processOf(test) {
-  return longFolderOf(test) ?? (test.needs.size > 0 ? test.file : dirname(test.file));
+function processOf({ file }) {
+  return file.endsWith(".full.test.ts") ? file : dirname(file).split("/").slice(0, 3).join("/");
 }
 
 export function isBrowserTest(file) {
@@ -107,21 +81,11 @@ function isPageTest(file) {
   return file.startsWith("test/e2e/");
 }
 
-const REAL_TIME_TESTS = [
-  "test/e2e/players/live-servers.full.test.ts",
-  "test/e2e/site/first-visit-media.test.ts",
-  "test/e2e/site/offload.test.ts",
-];
-
-function isRealTimeTest(file) {
-  return REAL_TIME_TESTS.includes(file);
-}
-
 function isInstallTest(file) {
   return file.startsWith("test/install/");
 }
 
-function nodeTest(runs, processes = PROCESSES) {
+function nodeTest(runs, processes) {
   return [
     process.execPath,
     // Tests allocate many short-lived objects: simulations take an eighth less time with a larger young generation.

@@ -9,7 +9,6 @@ import { endAll, runChild } from "./child.mjs";
 import { dearestFiles } from "./costs.mjs";
 import { canMeasureCpu } from "./cpu-meter.mjs";
 import { compileTests, findTests } from "./files.mjs";
-import { PART_NAMES, partOf } from "./parts.mjs";
 import { isBrowserTest, STAGES } from "./stages.mjs";
 import { watchTests } from "./watch.mjs";
 
@@ -18,9 +17,9 @@ const USAGE = `Usage: npm test [-- [OPTION…] [PATH…]]
 Without a PATH all stages run. A PATH selects the tests of a file or folder, or those whose path contains it.
 The packages are then built only if one of those tests uses the build.
 
-  --full        also the long scenarios: many seeds, large simulations and files, every player format,
+  --full        also the long scenarios: more seeds, large simulations and files, every player format,
                 older versions of players and clients, the deployment recipes, and the install stage
-  --part NAME   a part of --full: ${PART_NAMES.join(", ")}
+  --jobs N      run at most this many test processes at a time
   --only STAGE  one of ${STAGES.map(({ name }) => name).join(", ")}; may be repeated
   --verbose     print each test with its duration and output, and each file's CPU time
   --watch       run again whenever a source or a test changes
@@ -60,12 +59,12 @@ try {
 }
 
 async function runAll() {
-  const isWhole = request.paths.length === 0 && (request.part ?? "rest") === "rest";
+  const isWhole = request.paths.length === 0;
   const stages = STAGES.filter(({ name, isFull }) =>
     request.only.length > 0 ? request.only.includes(name) : !isFull || request.full || !isWhole,
   );
-  const files = findTests(request.paths, request.full).filter(
-    (file) => stages.some(({ takes }) => takes?.(file)) && (!request.part || partOf(file) === request.part),
+  const files = findTests(request.paths, request.full).filter((file) =>
+    stages.some(({ takes }) => takes?.(file)),
   );
   if (!isWhole && files.length === 0)
     throw new SetupError(`No test file's path contains "${request.paths}".`);
@@ -73,21 +72,14 @@ async function runAll() {
   const hasBuildStage = isWhole && stages.some(({ name }) => name === "build");
   if (!hasBuildStage && tests.some(({ needsBuild }) => needsBuild)) ensureBuilt();
   if (isWhole) await runStages(stages.filter(({ takes }) => !takes));
-  const testing = stages.filter(({ takes }) => takes);
-  if (request.full) await runParts(testing, tests);
-  else await runStages(testing, tests);
+  await runStages(
+    stages.filter(({ takes }) => takes),
+    tests,
+  );
   if (canMeasureCpu) process.stdout.write(dearestFiles(join(folder, "compiled"), request.verbose));
   if (totals.notRun > 0)
     console.log(`\n${totals.notRun} test file(s) did not run, because the programs named above are missing.`);
   finish("", totals.failed > 0 ? 1 : totals.notRun > 0 ? 3 : 0);
-}
-
-async function runParts(stages, tests) {
-  for (const part of PART_NAMES) {
-    const own = tests.filter(({ file }) => partOf(file) === part);
-    if (own.length > 0) console.log(`\nPart: ${part}`);
-    await runStages(stages, own);
-  }
 }
 
 async function runStages(stages, tests) {
@@ -141,7 +133,7 @@ async function runStage(stage, tests) {
   if (request.verbose) console.log(`${stage.name} …`);
   const temporary = join(folder, stage.name);
   mkdirSync(temporary, { recursive: true });
-  const [program, ...args] = stage.command(own, join(folder, "compiled"));
+  const [program, ...args] = stage.command(own, join(folder, "compiled"), request.jobs);
   const { status, output, cpuSeconds } = await runChild({
     command: program,
     args,
@@ -196,9 +188,9 @@ function readArguments(args) {
     else if (args[i] === "--watch") found.watch = true;
     else if (args[i] === "--full") found.full = true;
     else if (args[i] === "--help") finish(USAGE, 0);
-    else if (args[i] === "--part") {
-      Object.assign(found, { full: true, part: args[++i] });
-      if (!PART_NAMES.includes(found.part)) finish(`--part takes one of: ${PART_NAMES.join(", ")}.`, 2);
+    else if (args[i] === "--jobs") {
+      found.jobs = Number(args[++i]);
+      if (!Number.isInteger(found.jobs) || found.jobs < 1) finish("--jobs takes a positive integer.", 2);
     } else if (args[i] === "--only") {
       const name = args[++i];
       if (!names.includes(name)) finish(`--only takes one of: ${names.join(", ")}.`, 2);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { wireText } from "#signaling/outgoing.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { anyCharacter } from "../support/signaling/any-character.ts";
 import { contentNo, dialNo, identity } from "../support/signaling/identities.ts";
 import { runningServer } from "../support/signaling/running-server.ts";

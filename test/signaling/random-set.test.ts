@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "@rivulet/sdk/protocol";
-import fc from "fast-check";
 import { RandomSet, randomOrder } from "#signaling/random-set.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 interface Item {
   readonly name: number;

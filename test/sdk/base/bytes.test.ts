@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { concatBytes, equalBytes, fromBase64Url, fromHex, toBase64Url, toHex } from "#sdk/base/bytes.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const bytes = fc.uint8Array({ maxLength: 200 });
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { Bitfield } from "#sdk/content/bitfield.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 test("the first piece is the highest bit of the first byte", () => {
   const field = new Bitfield(10);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { emptyBitfield } from "#sdk/content/bitfield.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { MIN_PIECE_BYTES } from "#sdk/content/limits.ts";
 import type { Manifest, Resource } from "#sdk/content/manifest.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const LIVE = { stream: "A".repeat(22) };
 

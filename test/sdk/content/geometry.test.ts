@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { MIN_PIECE_BYTES } from "#sdk/content/limits.ts";
 import type { Manifest } from "#sdk/content/manifest.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 /** A manifest of resources of these sizes; piece `n` of the content has the hash nnnn…. */
 function manifestOf(sizes: readonly number[], pieceBytes = MIN_PIECE_BYTES): Manifest {

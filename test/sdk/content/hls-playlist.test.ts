@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { readHlsPlaylist } from "#sdk/content/hls-playlist.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const NOTHING = {
   segments: [],

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { toBase64Url } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { MIN_PIECE_BYTES } from "#sdk/content/limits.ts";
 import { MAX_STREAM_PIECES } from "#sdk/content/live-stream.ts";
 import { formatManifest, type Manifest, parseManifest } from "#sdk/content/manifest.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const HASH = "A".repeat(43);
 const STREAM = "AAECAwQFBgcICQoLDA0ODw";

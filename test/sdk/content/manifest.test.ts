@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { RivuletError } from "#sdk/base/errors.ts";
 import {
   MAX_MANIFEST_BYTES,
@@ -11,6 +10,7 @@ import {
   MIN_PIECE_BYTES,
 } from "#sdk/content/limits.ts";
 import { formatManifest, type Manifest, parseManifest, pieceBytesFor } from "#sdk/content/manifest.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { isFull } from "#test/support/full.ts";
 import { anyCharacter } from "#test/support/signaling/any-character.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { canonicalUrl } from "#sdk/content/stream-urls.ts";
 import { urlDifference } from "#sdk/content/url-difference.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const url = (path: string) => `https://cdn.example${path}`;
 const flagsOf = (a: string, b: string) => urlDifference(url(a), url(b))?.flags;

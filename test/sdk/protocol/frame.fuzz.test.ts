@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { equalBytes, toHex } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { decodeFrame, encodeFrame, type Frame } from "#sdk/protocol/frame.ts";
 import { MAX_FRAME_BYTES } from "#sdk/protocol/limits.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { isFull } from "#test/support/full.ts";
 import { frameVectors } from "../../vectors/frames.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { inMergedRuns, inRun, mergedRuns } from "#sdk/protocol/piece-run.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const runs = fc.array(fc.record({ first: fc.nat(40), count: fc.nat(6) }), { maxLength: 10 });
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { RivuletError } from "#sdk/protocol/signaling/index.ts";
 import { TrustedProxies } from "#signaling/admission/client-address.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const clientOf = (entries: string[], remote: string | undefined, forwarded?: string) =>
   new TrustedProxies(entries).clientOf(remote, forwarded).address;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { Allowances, addressAllowances, tokenAllowances } from "#signaling/admission/rate-limits.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const second = 1000;
 const LIMITS = {

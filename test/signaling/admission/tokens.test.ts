@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { CompactSign, SignJWT } from "jose";
 import { allows, EVERYTHING } from "#signaling/admission/permissions.ts";
 import { MAX_TOKEN_LENGTH, tokenVerifier } from "#signaling/admission/tokens.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const SECRET = "a secret of at least thirty-two bytes";
 const NOW_S = 1_700_000_000;

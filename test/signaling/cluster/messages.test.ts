@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import {
   type ClusterMessage,
   decodeClusterMessage,
@@ -10,6 +9,7 @@ import {
   messageStart,
   type Scope,
 } from "#signaling/cluster/messages.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const sender = "0123456789abcdef";
 const swarm = `w:${"a".repeat(40)}`;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { signalingOptions } from "#signaling/config/assemble.ts";
 import { printedConfig } from "#signaling/config/command.ts";
 import { readRedisUrl } from "#signaling/config/redis-url.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 test("any password is tried as it is written, and percent-encoded it is tried first", () => {
   fc.assert(

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { Frames, type RawSocket } from "#signaling/http/frames.ts";
 import { joined, lengthOf, type WireMessage, wireText } from "#signaling/outgoing.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { anyCharacter } from "../../support/signaling/any-character.ts";
 
 /** A socket that passes each write on at once, or one that holds on to all of them. */

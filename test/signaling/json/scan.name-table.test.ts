@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { NameTable } from "#signaling/json/scan.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { escaped } from "../../support/signaling/tracker-texts.ts";
 
 const NAMES = ["type", "to", "peer_id", "__proto__"] as const;

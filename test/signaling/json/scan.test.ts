@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { JsonScanner, type JsonVisitor, MALFORMED } from "#signaling/json/scan.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { isFull } from "#test/support/full.ts";
 import { anyCharacter } from "../../support/signaling/any-character.ts";
 

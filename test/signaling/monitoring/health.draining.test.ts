@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import { drainStepMs, leavingNow } from "#signaling/monitoring/health.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 /** Sends clients away step by step; returns how many left at each. */
 function drain(atStart: number, drainMs: number, leavesAlone: (step: number) => number = () => 0): number[] {

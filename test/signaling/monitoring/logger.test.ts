@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { jsonLogger } from "#signaling/monitoring/logger.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 type Level = Parameters<typeof jsonLogger>[0];
 

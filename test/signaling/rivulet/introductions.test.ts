@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decodeClientMessage, MAX_SIGNAL_BYTES, MAX_SIGNAL_DEPTH, RivuletError } from "@rivulet/sdk/protocol";
-import fc from "fast-check";
 import { stepOf } from "#signaling/monitoring/counts.ts";
 import { joined } from "#signaling/outgoing.ts";
 import { scanIntroduction } from "#signaling/rivulet/introductions.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { isFull } from "../../support/full.ts";
 import { anyCharacter } from "../../support/signaling/any-character.ts";
 import { hostileText } from "../../support/signaling/hostile.ts";

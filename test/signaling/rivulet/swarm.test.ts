@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { formatCoverage, gain, type PieceCoverage, parseCoverage } from "#signaling/rivulet/swarm.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const hex = fc.stringMatching(/^[0-9a-f]{16}$/);
 

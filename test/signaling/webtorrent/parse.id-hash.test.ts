@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { isBinaryId } from "#signaling/webtorrent/messages.ts";
 import { idHash, idHashIn, idIn, NO_ID } from "#signaling/webtorrent/parse.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { escaped } from "../../support/signaling/tracker-texts.ts";
 
 const code = fc.oneof(

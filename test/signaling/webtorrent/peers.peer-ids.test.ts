@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { type Holder, PeerIds } from "#signaling/webtorrent/peers.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { peerIdNo } from "../../support/signaling/tracker-texts.ts";
 
 const MOST_ADDRESSES = 4;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { SmallMap } from "#signaling/webtorrent/peers.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 test("a small map holds what a map holds, and its entries stay as they were when they were asked for", () => {
   const step = fc.record({ key: fc.constantFrom("a", "b", "c", "d"), value: fc.nat(9), isSet: fc.boolean() });

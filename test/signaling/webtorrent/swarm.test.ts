@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "@rivulet/sdk/protocol";
-import fc from "fast-check";
 import { Swarm, type SwarmMember } from "#signaling/webtorrent/swarm.ts";
 import { idText } from "#signaling/webtorrent/write.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { hashNo, peerIdNo } from "../../support/signaling/tracker-texts.ts";
 
 const swarmOf = (...members: readonly SwarmMember[]) => {

@@ -1,5 +1,5 @@
-import fc from "fast-check";
 import { type RawData, WebSocket } from "ws";
+import { fc } from "../fast-check.ts";
 
 /** One message of an attack. */
 export interface Hostile {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import { fc } from "../fast-check.ts";
 import { anyCharacter } from "./any-character.ts";
 import { announceText, answerText, hashNo, offers, peerIdNo, scrapeText } from "./tracker-texts.ts";
 

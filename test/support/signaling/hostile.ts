@@ -1,10 +1,10 @@
-import fc from "fast-check";
 import {
   encodeClientMessage,
   encodeServerMessage,
   parseContentId,
   parseDialId,
 } from "#sdk/protocol/signaling/index.ts";
+import { fc } from "../fast-check.ts";
 import { anyCharacter } from "./any-character.ts";
 import { identity } from "./identities.ts";
 

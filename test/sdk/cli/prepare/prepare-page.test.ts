@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { brotliCompressSync, gzipSync } from "node:zlib";
-import fc from "fast-check";
 import { HtmlPage } from "#sdk/cli/prepare/html-page.ts";
 import { detectRoot } from "#sdk/cli/prepare/page-urls.ts";
 import { preparePage, restorePage, type SiteSetup } from "#sdk/cli/prepare/prepare-page.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const SETUP: SiteSetup = {
   root: "/",

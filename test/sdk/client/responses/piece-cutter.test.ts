@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { concatBytes } from "#sdk/base/bytes.ts";
 import { PieceCutter } from "#sdk/client/responses/piece-cutter.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { bytesOf, manifestIndexOf, PIECE_BYTES } from "../../../support/client/sample.ts";
 
 const BYTES = bytesOf(2 * PIECE_BYTES + 100);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { readRange } from "#sdk/client/responses/response.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 test("a range is read as RFC 9110 §14.1.2 says", () => {
   const cases: readonly [string, number, ReturnType<typeof readRange>][] = [

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { type Audience, segmentDeadline } from "#sdk/engine/transfer/segment-deadline.ts";
 import type { SegmentFacts } from "#sdk/engine/transfer/segment-facts.ts";
 import { SMALL_AUDIENCE, segmentFacts } from "#test/support/engine/segment-facts.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 /** dash.js gives up a request after this time, and Shaka one that makes no progress for that, ms. */
 const [REQUEST_TIMEOUT_MS, STALL_TIMEOUT_MS] = [20_000, 5000];

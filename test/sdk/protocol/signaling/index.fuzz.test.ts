@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { decodeClientMessage, decodeServerMessage, RivuletError } from "#sdk/protocol/signaling/index.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { isFull } from "#test/support/full.ts";
 import { hostileText } from "#test/support/signaling/hostile.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { bufferTarget, dueInMs, loadTimes, playedStream } from "#sdk/video/players/segment-source.ts";
+import { fc } from "#test/support/fast-check.ts";
 import { mediaAt, withGlobals } from "../../../support/players/segment-fakes.ts";
 
 test("a segment is due when playback reaches it", () => {

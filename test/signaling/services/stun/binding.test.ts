@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { decodeBindingRequest, encodeBindingResponse } from "#signaling/services/stun/binding.ts";
+import { fc } from "#test/support/fast-check.ts";
 
 const hex = (text: string) => Buffer.from(text.replaceAll(" ", ""), "hex");
 const ID = "2112a442 b7e7a701 bc34d686 fa87dfae";
