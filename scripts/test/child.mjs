@@ -1,5 +1,6 @@
 // Runs one stage as a child process of its own group, and leaves nothing of it behind.
 import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { root } from "../root.mjs";
@@ -12,7 +13,7 @@ const running = new Set();
 
 /** @returns {Promise<{status: number, output: string, cpuSeconds: number}>} */
 export async function runChild({ command, args, env, onOutput }) {
-  const mark = `${process.pid}-${running.size}-${Date.now()}`;
+  const mark = randomUUID();
   // Programs disagree on which of the two wins; what is shown is a log.
   const { FORCE_COLOR: _, ...environment } = process.env;
   const child = spawn(command, args, {

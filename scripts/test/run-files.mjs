@@ -7,6 +7,11 @@ import { recordCost } from "./costs.mjs";
 import { startCpuMeter } from "./cpu-meter.mjs";
 import { END_OF_FILE } from "./reporter.mjs";
 
+/** A file that takes longer than this hangs. */
+const FILE_LIMIT_MS = 10 * 60_000;
+/** A process that is alive this long after its last test has a leak. */
+const EXIT_LIMIT_MS = 60_000;
+
 /**
  * @param {string} folder has the compiled tests
  * @param {string[]} files this process runs all of them
@@ -28,6 +33,14 @@ export async function runFiles(folder, files, waiting) {
   };
   for (const file of files) await run(file);
   for (const file of waiting) if (take(folder, file)) await run(file);
+  setTimeout(exitForLeak, EXIT_LIMIT_MS).unref();
+}
+
+function exitForLeak() {
+  console.error(
+    `The tests of ${process.argv[1]} have left open: ${process.getActiveResourcesInfo().join(", ")}.`,
+  );
+  process.exit(1);
 }
 
 /**
@@ -35,7 +48,8 @@ export async function runFiles(folder, files, waiting) {
  * has ended, however it ends: Node runs suites in order, and so the empty one behind it.
  */
 function runFile(folder, file) {
-  describe(file, () => import(pathToFileURL(join(folder, file.replace(/ts$/, "mjs"))).href));
+  const url = pathToFileURL(join(folder, file.replace(/ts$/, "mjs")));
+  describe(file, { timeout: FILE_LIMIT_MS }, () => import(url.href));
   return new Promise((ended) => describe(END_OF_FILE, () => after(ended)));
 }
 

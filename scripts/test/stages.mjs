@@ -85,7 +85,8 @@ function isInstallTest(file) {
   return file.startsWith("test/install/");
 }
 
-function nodeTest(runs, processes) {
+/** The command that runs these scripts of files.mjs, this many at a time. */
+export function nodeTest(runs, processes) {
   return [
     process.execPath,
     // Tests allocate many short-lived objects: simulations take an eighth less time with a larger young generation.

@@ -1,15 +1,14 @@
 // npm test [-- [--full] [--only STAGE] [--verbose] [--watch] [PATH…]]: all checks and tests. The last line is `N passed, N failed`.
-import { chmodSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SetupError } from "../setup/download.mjs";
-import { ensureBuilt, ensureInstalled, ensureTestPackages, TEST_PACKAGES } from "../setup/ensure.mjs";
-import { ensureProgram } from "../setup/programs.mjs";
+import { ensureBuilt, ensureInstalled } from "../setup/ensure.mjs";
 import { endAll, runChild } from "./child.mjs";
 import { dearestFiles } from "./costs.mjs";
-import { canMeasureCpu } from "./cpu-meter.mjs";
-import { compileTests, findTests } from "./files.mjs";
-import { isBrowserTest, STAGES } from "./stages.mjs";
+import { canMeasureCpu, startCpuMeter } from "./cpu-meter.mjs";
+import { findTests } from "./files.mjs";
+import { prepareTests } from "./prepare.mjs";
+import { STAGES } from "./stages.mjs";
+import { makeTemporaryFolder, writingTo } from "./temporary.mjs";
 import { watchTests } from "./watch.mjs";
 
 const USAGE = `Usage: npm test [-- [OPTION…] [PATH…]]
@@ -31,14 +30,11 @@ const request = readArguments(process.argv.slice(2));
 if (request.watch) await watchTests(process.argv.slice(2).filter((argument) => argument !== "--watch"));
 
 const startedAt = performance.now();
-const totals = { passed: 0, failed: 0, notRun: 0, cpuSeconds: 0 };
-/** Everything that a test leaves in the system's temporary folder ends up in here. */
-const folder = mkdtempSync(join(tmpdir(), "rivulet-test-"));
-// Some tests run programs as another user, who needs access.
-chmodSync(folder, 0o755);
+const totals = { passed: 0, failed: 0, notRun: 0 };
+const meter = startCpuMeter(process.pid);
+const folder = makeTemporaryFolder();
+const compiled = join(folder, "compiled");
 let isInterrupted = false;
-
-process.on("exit", () => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
   process.once(signal, async () => {
@@ -68,15 +64,17 @@ async function runAll() {
   );
   if (!isWhole && files.length === 0)
     throw new SetupError(`No test file's path contains "${request.paths}".`);
-  const tests = await prepare(files);
+  const tests = await prepareTests(files, compiled, request.full);
+  totals.notRun = files.length - tests.length;
   const hasBuildStage = isWhole && stages.some(({ name }) => name === "build");
   if (!hasBuildStage && tests.some(({ needsBuild }) => needsBuild)) ensureBuilt();
+  console.log(`${"set-up".padEnd(17)} ${times(startedAt, meter.seconds())}`);
   if (isWhole) await runStages(stages.filter(({ takes }) => !takes));
   await runStages(
     stages.filter(({ takes }) => takes),
     tests,
   );
-  if (canMeasureCpu) process.stdout.write(dearestFiles(join(folder, "compiled"), request.verbose));
+  if (canMeasureCpu) process.stdout.write(dearestFiles(compiled, request.verbose));
   if (totals.notRun > 0)
     console.log(`\n${totals.notRun} test file(s) did not run, because the programs named above are missing.`);
   finish("", totals.failed > 0 ? 1 : totals.notRun > 0 ? 3 : 0);
@@ -99,48 +97,17 @@ function parallelGroups(stages) {
   return groups;
 }
 
-/** Compiles the tests and installs what they need. Tests whose program cannot be installed are left out and reported. */
-async function prepare(files) {
-  const compiled = await compileTests(
-    files.filter((file) => !isBrowserTest(file)),
-    join(folder, "compiled"),
-  );
-  const inBrowser = files
-    .filter(isBrowserTest)
-    .map((file) => ({ file, needs: new Set(["chromium-headless-shell"]) }));
-  const tests = [...compiled, ...inBrowser];
-  const missing = new Set();
-  for (const name of new Set(tests.flatMap(({ needs }) => [...needs]))) {
-    try {
-      if (name === "older" && !request.full) continue;
-      if (name in TEST_PACKAGES) ensureTestPackages(name);
-      else ensureProgram(name);
-    } catch (error) {
-      if (!(error instanceof SetupError)) throw error;
-      missing.add(name);
-      console.log(error.message);
-    }
-  }
-  const canRun = tests.filter(({ needs }) => [...needs].every((name) => !missing.has(name)));
-  totals.notRun = tests.length - canRun.length;
-  return canRun;
-}
-
 async function runStage(stage, tests) {
   const own = stage.takes && tests.filter(({ file }) => stage.takes(file));
   if (own?.length === 0) return;
   const stageStartedAt = performance.now();
   if (request.verbose) console.log(`${stage.name} …`);
-  const temporary = join(folder, stage.name);
-  mkdirSync(temporary, { recursive: true });
-  const [program, ...args] = stage.command(own, join(folder, "compiled"), request.jobs);
+  const [program, ...args] = stage.command(own, compiled, request.jobs);
   const { status, output, cpuSeconds } = await runChild({
     command: program,
     args,
     env: {
-      TMPDIR: temporary,
-      // For the hashes of signaling servers that run as commands.
-      CACHE_DIRECTORY: join(temporary, "cache"),
+      ...writingTo(join(folder, stage.name)),
       // With this variable Node parses all root certificates as it starts, which triples its start time.
       ...(!stage.isOnline && { NODE_EXTRA_CA_CERTS: undefined }),
       RIVULET_TEST_FULL: request.full ? "1" : "",
@@ -151,7 +118,6 @@ async function runStage(stage, tests) {
   const { passed, failed, note } = own ? countsOf(status, output) : countAsOne(status);
   totals.passed += passed;
   totals.failed += failed;
-  totals.cpuSeconds += cpuSeconds;
   const state = failed === 0 ? "ok    " : "FAILED";
   console.log(`${stage.name.padEnd(10)} ${state} ${times(stageStartedAt, cpuSeconds)}  ${note}`.trimEnd());
   if (request.verbose) return;
@@ -206,7 +172,7 @@ function finish(message, code) {
   if (message) console.log(message);
   if (code !== 2 && message !== USAGE) {
     const notRun = totals.notRun === 0 ? "" : `, ${totals.notRun} skipped`;
-    console.log(`in all            ${times(startedAt, totals.cpuSeconds)}`);
+    console.log(`in all            ${times(startedAt, meter.seconds())}`);
     console.log(`${totals.passed} passed, ${totals.failed} failed${notRun}`);
   }
   process.exit(code);

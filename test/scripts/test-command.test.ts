@@ -1,26 +1,20 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { plant } from "#test/support/cli/run-cli.ts";
 import { casesOf } from "#test/support/full.ts";
 import { typeIn, USER_ENV } from "#test/support/project.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../scripts/root.mjs";
+import { repositoryWith } from "./repository.ts";
 
 const RUNNER = "scripts/test/test.mjs";
 const SOURCE = "packages/sdk/src/answer.ts";
 
-/** A repository with the real runner, a build that does nothing, and one test, which imports `SOURCE` and `support`. */
+/** A repository with one test, which imports `SOURCE` and `support`. */
 function repository(t: TestContext, support: string): string {
-  const folder = plant(t, {
-    "package.json": '{ "type": "module" }',
-    "package-lock.json": '{ "packages": {} }',
-    "packages/sdk/package.json": "{}",
-    LICENSE: "",
-    "CHANGELOG.md": "",
+  return repositoryWith(t, {
     [SOURCE]: "export const answer = 42;",
     "test/support/stage.ts": support,
     "test/answer.test.ts": `import assert from "node:assert/strict";
@@ -29,10 +23,6 @@ function repository(t: TestContext, support: string): string {
       import "./support/stage.ts";
       test("the answer is 42", () => assert.equal(answer, 42));`,
   });
-  cpSync(join(root, "scripts"), join(folder, "scripts"), { recursive: true });
-  writeFileSync(join(folder, "scripts/build/build.mjs"), "");
-  symlinkSync(join(root, "node_modules"), join(folder, "node_modules"), "junction");
-  return folder;
 }
 
 for (const [what, support] of casesOf([
@@ -45,6 +35,21 @@ for (const [what, support] of casesOf([
     const output = await typeIn(repository(t, support), `"${process.execPath}" ${RUNNER} answer`);
     assert.match(output, /^Building.*^1 passed, 0 failed$/ms);
   });
+
+test("a file that fails to load or in a hook fails alone, and each file's CPU time includes its programs", async (t) => {
+  const passing = 'import { after, test } from "node:test"; test("passes", () => {});';
+  const burn = "while (process.cpuUsage().user < 300_000);";
+  const folder = repositoryWith(t, {
+    "test/a.test.ts": 'throw new Error("no load");',
+    "test/b.test.ts": `${passing} after(() => { throw new Error("no clean-up"); });`,
+    "test/c.test.ts": `import { execFileSync } from "node:child_process"; ${passing}
+      execFileSync(process.execPath, ["-e", "${burn}"]);`,
+  });
+  const output = await typeIn(folder, `"${process.execPath}" ${RUNNER} --only unit --jobs 1 || true`);
+  assert.match(output, /no load.*no clean-up.*^2 passed, 2 failed$/ms);
+  if (process.platform === "linux")
+    assert.ok(Number(/([\d.]+) s CPU {2}test\/c\.test\.ts$/m.exec(output)?.[1]) >= 0.3, output);
+});
 
 test("a test of sources runs without a build, and with --watch again after each edit", async (t) => {
   const folder = repository(t, "// A comment may name packages/sdk/dist.");
