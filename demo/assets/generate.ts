@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { seededRandom } from "../../packages/sdk/src/base/random.ts";
 import { makeNoise } from "./noise.ts";
 import { Picture, type Size } from "./picture.ts";
@@ -13,6 +14,7 @@ import { terrainStl } from "./terrain.ts";
 
 /** Change it whenever a scene changes: an older set is then made again. */
 export const EDITION = "6";
+export const GENERATED_DIR = fileURLToPath(new URL("../public/generated", import.meta.url));
 const SEED = 2024;
 const SIZE = { width: 1600, height: 1000 };
 /** Levels of 255. Enough to hide banding, and what gives each PNG its weight of about 2 MB. */
@@ -32,21 +34,24 @@ export interface GenerateProgress {
   readonly of: number;
 }
 
+export interface GenerateOptions {
+  /** Of each image's width and height. The time grows with its square. */
+  readonly scale?: number;
+  readonly onProgress?: (progress: GenerateProgress) => void;
+}
+
 /**
  * Makes the gallery's files in `dir`/gallery and the start page's covers in `dir`/covers, unless this edition of them
  * is already there. Takes a few seconds, once.
  */
-export async function ensureGenerated(
-  dir: string,
-  onProgress?: (progress: GenerateProgress) => void,
-): Promise<void> {
+export async function ensureGenerated(dir: string, options: GenerateOptions = {}): Promise<void> {
   const isMade = async () => (await readFile(join(dir, "edition"), "utf8").catch(() => "")) === EDITION;
   if (await isMade()) return;
   await rm(dir, { recursive: true, force: true });
   // Another demo may start at the same time: the files of the first to finish stay, since it serves them already.
   const draft = `${dir}-${randomUUID()}`;
   try {
-    await generate(draft, onProgress);
+    await generate(draft, options);
     await rename(draft, dir);
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
@@ -54,7 +59,11 @@ export async function ensureGenerated(
   }
 }
 
-async function generate(dir: string, onProgress?: (progress: GenerateProgress) => void): Promise<void> {
+async function generate(dir: string, { scale = 1, onProgress }: GenerateOptions): Promise<void> {
+  const scaled = ({ width, height }: Size): Size => ({
+    width: Math.round(width * scale),
+    height: Math.round(height * scale),
+  });
   const gallery = join(dir, "gallery");
   const covers = join(dir, "covers");
   await mkdir(gallery, { recursive: true });
@@ -62,13 +71,13 @@ async function generate(dir: string, onProgress?: (progress: GenerateProgress) =
   const of = SCENES.length + 2;
   for (const [index, scene] of SCENES.entries()) {
     onProgress?.({ name: `${scene.name}.png`, done: index, of });
-    await writeFile(join(gallery, `${scene.name}.png`), drawScene(scene, SIZE, SEED + index));
+    await writeFile(join(gallery, `${scene.name}.png`), drawScene(scene, scaled(SIZE), SEED + index));
   }
   onProgress?.({ name: "terrain.stl", done: SCENES.length, of });
   await writeFile(join(gallery, "terrain.stl"), terrainStl(SEED + SCENES.length));
   onProgress?.({ name: "covers", done: SCENES.length + 1, of });
   for (const [index, scene] of COVERS.entries()) {
-    await writeFile(join(covers, `${scene.name}.png`), drawScene(scene, COVER_SIZE, SEED + index));
+    await writeFile(join(covers, `${scene.name}.png`), drawScene(scene, scaled(COVER_SIZE), SEED + index));
   }
   await writeFile(join(dir, "edition"), EDITION);
 }

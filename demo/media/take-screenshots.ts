@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { type DemoPage, holdClipSegment, openDemo } from "../../test/demo/support/demo-stage.ts";
 import { choose, press, shownLink } from "../../test/demo/support/share-visitors.ts";
+import { ensureGenerated, GENERATED_DIR } from "../assets/generate.ts";
 
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 const CARD = { width: 1040, height: 585 };
@@ -29,7 +30,8 @@ async function saveCard({ page, context }: DemoPage, name: string): Promise<void
 }
 
 await mkdir(pathOf("../public/screenshots"), { recursive: true });
-const demo = await openDemo({ channel: undefined, withNetwork: true });
+await ensureGenerated(GENERATED_DIR);
+const demo = await openDemo({ generatedDir: GENERATED_DIR, channel: undefined, withNetwork: true });
 try {
   const first = await demo.open("/video.html", undefined, "1");
   await first.complete();

@@ -1,7 +1,6 @@
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { RivuletError } from "../../packages/sdk/src/base/errors.ts";
-import { ensureGenerated } from "../assets/generate.ts";
+import { ensureGenerated, GENERATED_DIR } from "../assets/generate.ts";
 import type { NetworkState } from "../src/network/state.ts";
 import type { Channel } from "./live/channel.ts";
 import { findFfmpeg } from "./live/find-ffmpeg.ts";
@@ -13,7 +12,6 @@ import { type OwnVideo, openOwnVideo } from "./video/own-video.ts";
 import { findSource } from "./video/source.ts";
 import { ORIGIN_LATENCY_MS } from "./viewer-bandwidth.ts";
 
-const generatedDir = fileURLToPath(new URL("../public/generated", import.meta.url));
 const terminal = new Terminal(process.stdout);
 const tell = (text: string): void => terminal.line(`  ${text}`);
 
@@ -46,19 +44,15 @@ async function serve(
   video: OwnVideo | undefined,
   interrupted: AbortSignal,
 ): Promise<number> {
-  let drew = false;
-  await ensureGenerated(generatedDir, ({ name, done, of }) => {
-    if (!drew && !terminal.isTty) terminal.line("Generating the gallery's images (first start only) …");
-    drew = true;
-    terminal.note(`  Generating the gallery's images: ${done + 1} of ${of} (${name})`);
-  });
-  if (drew) terminal.note("");
+  // Tests bring a gallery with small images.
+  const generatedDir = process.env.RIVULET_DEMO_GENERATED ?? (await drawGallery());
   // Headless viewers of another page need no encoder, which would compete with them for the CPU.
   const isLiveWanted = options.viewers === 0 || options.page === "live";
   const channel = isLiveWanted ? { ffmpeg: await findFfmpeg(process.env) } : undefined;
   const { port, patience, originMbit, devices } = options;
   const site = await startSite({
     port,
+    generatedDir,
     patience,
     originMbit,
     channel,
@@ -81,6 +75,20 @@ async function serve(
   } finally {
     await site.close();
   }
+}
+
+/** Returns its folder. */
+async function drawGallery(): Promise<string> {
+  let drew = false;
+  await ensureGenerated(GENERATED_DIR, {
+    onProgress({ name, done, of }) {
+      if (!drew && !terminal.isTty) terminal.line("Generating the gallery's images (first start only) …");
+      drew = true;
+      terminal.note(`  Generating the gallery's images: ${done + 1} of ${of} (${name})`);
+    },
+  });
+  if (drew) terminal.note("");
+  return GENERATED_DIR;
 }
 
 function banner(site: Site, { viewers, originMbit }: DemoOptions, video: OwnVideo | undefined): void {

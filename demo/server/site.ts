@@ -33,6 +33,8 @@ const CSP =
 export interface SiteOptions {
   /** Of the pages; undefined takes 8080, or a free port when that is in use. */
   readonly port: number | undefined;
+  /** The folder that `ensureGenerated` has filled. */
+  readonly generatedDir: string;
   /** How long the gallery's files wait for other viewers, seconds; undefined leaves that to the SDK. */
   readonly patience?: number | undefined;
   /** What the origin sends to each viewer, Mbit/s. */
@@ -75,6 +77,7 @@ const sdkDir = fileURLToPath(new URL("../../packages/sdk/dist/", import.meta.url
 /** Starts the origin, the signaling server and the live channel on this machine's loopback address. */
 export async function startSite({
   port,
+  generatedDir,
   patience,
   originMbit = DEFAULT_ORIGIN_MBIT,
   channel: wanted,
@@ -87,9 +90,10 @@ export async function startSite({
   // A new path at each start, because browsers have stored the last video's segments by their URLs.
   const videoPath = video ? `/video/${randomBytes(3).toString("hex")}/` : CLIP;
   const folders = { gallery: "/generated/gallery/", video: videoPath, live: "/live/" };
-  await addManifest(files, folders.gallery, []);
+  const galleryDir = join(generatedDir, "gallery");
+  await addManifest(files, folders.gallery, galleryDir, []);
   // For the page "Together". The video page has no manifest.
-  await addManifest(files, CLIP, ["*.m3u8"]);
+  await addManifest(files, CLIP, join(publicDir, CLIP), ["*.m3u8"]);
   // At the site's root, whose pages are then in its scope.
   files.set("/rivulet-sw.js", new Uint8Array(await readFile(join(sdkDir, "rivulet-sw.js"))));
   for (const { script, file } of new Set([HLS_JS, playerFor(video?.playlist ?? "")]))
@@ -106,6 +110,7 @@ export async function startSite({
       root: publicDir,
       mounts: {
         "/sdk/": sdkDir,
+        "/generated/": generatedDir,
         ...(channel ? { [folders.live]: channel.folder } : {}),
         ...(video && { [videoPath]: video.folder }),
       },
@@ -137,7 +142,6 @@ export async function startSite({
     const network = withNetwork ? await openSwitch(upgrades, tell) : undefined;
     if (network) {
       closers.push(network.close);
-      const galleryDir = join(publicDir, folders.gallery);
       const manifestUrl = `${origin.url}${folders.gallery}rivulet.json`;
       closers.push(await runSuperPeer({ galleryDir, manifestUrl, onState: network.setSuperPeer }));
     }
@@ -165,13 +169,14 @@ const OFF_AIR = {
   why: "The live stream is off: start the demo without --viewers.",
 } as const;
 
-/** Hashes a folder of the site and serves its manifest from inside that folder. */
+/** Hashes `directory`, and serves its manifest from inside the URL path `folder`. */
 async function addManifest(
   files: Map<string, Uint8Array>,
   folder: string,
+  directory: string,
   exclude: readonly string[],
 ): Promise<void> {
-  const built = await buildManifest({ directory: join(publicDir, folder), exclude });
+  const built = await buildManifest({ directory, exclude });
   files.set(`${folder}rivulet.json`, new TextEncoder().encode(built.text));
 }
 

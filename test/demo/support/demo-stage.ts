@@ -1,14 +1,12 @@
-import { fileURLToPath } from "node:url";
 import type { BrowserContext, Page } from "puppeteer-core";
-import { ensureGenerated } from "#demo/assets/generate.ts";
 import { VIEWER_ARGS } from "#demo/server/run-viewers.ts";
-import { type Site, type SiteOptions, startSite } from "#demo/server/site.ts";
+import type { Site, SiteOptions } from "#demo/server/site.ts";
 import { otherViewerUrl } from "#demo/src/panel/actions.ts";
 import { launchChromium } from "../../support/chromium.ts";
 import { holdResponses } from "../../support/hold-responses.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { startSmallSite } from "./small-site.ts";
 
-const generatedDir = fileURLToPath(new URL("../../../demo/public/generated", import.meta.url));
 const DESKTOP = { width: 1280, height: 900 };
 
 /** The demo's site with its live channel, and a browser to visit it with. */
@@ -21,8 +19,7 @@ export interface DemoStage {
 
 /** The channel repeats its recording: what is tested here must not depend on an ffmpeg. */
 export async function openDemo(options: Partial<SiteOptions> = {}): Promise<DemoStage> {
-  await ensureGenerated(generatedDir);
-  const site = await startSite({ port: 0, channel: { ffmpeg: undefined }, ...options });
+  const site = await startSmallSite({ channel: { ffmpeg: undefined }, ...options });
   const chromium = await launchChromium({ args: VIEWER_ARGS });
   return {
     site,

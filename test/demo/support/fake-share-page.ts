@@ -1,13 +1,11 @@
-import { fileURLToPath } from "node:url";
 import type { Dialog } from "puppeteer-core";
-import { ensureGenerated } from "#demo/assets/generate.ts";
 import { VIEWER_ARGS } from "#demo/server/run-viewers.ts";
-import { startSite } from "#demo/server/site.ts";
 import { bundleForBrowser } from "../../../scripts/build/browser.mjs";
 import { launchChromium } from "../../support/chromium.ts";
 import type { FakeShare } from "../../support/share/fake-sharing.ts";
 import { DemoPage } from "./demo-stage.ts";
 import { press } from "./share-visitors.ts";
+import { startSmallSite } from "./small-site.ts";
 
 declare global {
   interface Window {
@@ -29,8 +27,7 @@ export interface FakeDemo {
 }
 
 export async function openFakeDemo(): Promise<FakeDemo> {
-  await ensureGenerated(fileURLToPath(new URL("../../../demo/public/generated", import.meta.url)));
-  const site = await startSite({ port: 0, channel: undefined });
+  const site = await startSmallSite();
   const contents = `
     import { defineShareElement } from "#sdk/share/element/share-element.ts";
     import { fakeSharing } from "#test/support/share/fake-sharing.ts";

@@ -1,11 +1,9 @@
-import { fileURLToPath } from "node:url";
 import type { CDPSession, Page } from "puppeteer-core";
-import { ensureGenerated } from "#demo/assets/generate.ts";
-import { type Site, startSite } from "#demo/server/site.ts";
+import type { Site } from "#demo/server/site.ts";
 import { IN_PARALLEL, launchChromium } from "../../support/chromium.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { startSmallSite } from "./small-site.ts";
 
-const generatedDir = fileURLToPath(new URL("../../../demo/public/generated", import.meta.url));
 const ARGS = [
   ...IN_PARALLEL,
   "--autoplay-policy=document-user-activation-required",
@@ -23,8 +21,7 @@ export interface TogetherStage {
 }
 
 export async function openTogether(): Promise<TogetherStage> {
-  await ensureGenerated(generatedDir);
-  const site = await startSite({ port: 0, channel: undefined });
+  const site = await startSmallSite();
   const chromium = await launchChromium({ args: ARGS });
   const pages: Page[] = [];
   const errors: string[] = [];

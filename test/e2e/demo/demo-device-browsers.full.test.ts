@@ -1,17 +1,15 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
-import { ensureGenerated } from "#demo/assets/generate.ts";
-import { type Site, startSite } from "#demo/server/site.ts";
+import type { Site } from "#demo/server/site.ts";
 import { BOTH_WORK, resultText, testDevice, untilResult } from "../../demo/support/device-page.ts";
+import { startSmallSite } from "../../demo/support/small-site.ts";
 import { endSoon } from "../../support/end-soon.ts";
 import { launchFirefox } from "../../support/firefox.ts";
 import { launchWebKit } from "../../support/webkit.ts";
 
 let site: Site;
 before(async () => {
-  await ensureGenerated(fileURLToPath(new URL("../../../demo/public/generated", import.meta.url)));
-  site = await startSite({ port: 0, channel: undefined });
+  site = await startSmallSite();
 });
 after(() => site.close().then(endSoon));
 

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
 import { KnownDevices, type Page } from "puppeteer-core";
-import { ensureGenerated } from "#demo/assets/generate.ts";
-import { type Site, startSite } from "#demo/server/site.ts";
+import type { Site } from "#demo/server/site.ts";
 import { BOTH_WORK, onUpload, testDevice } from "../../demo/support/device-page.ts";
+import { startSmallSite } from "../../demo/support/small-site.ts";
 import { type Chromium, launchChromium } from "../../support/chromium.ts";
 import { endSoon } from "../../support/end-soon.ts";
 import { fullTest } from "../../support/full.ts";
@@ -14,8 +13,7 @@ let site: Site;
 let chromium: Chromium;
 let url: string;
 before(async () => {
-  await ensureGenerated(fileURLToPath(new URL("../../../demo/public/generated", import.meta.url)));
-  site = await startSite({ port: 0, channel: undefined, devices: { host: "127.0.0.1", tls: undefined } });
+  site = await startSmallSite({ devices: { host: "127.0.0.1", tls: undefined } });
   chromium = await launchChromium({ args: ["--ignore-certificate-errors"] });
   url = `${site.url}/device.html`;
 });

@@ -18,14 +18,14 @@ test("with the demo's signaling server off, a newcomer loads from a viewer, who 
 
   const newcomer = await demo.open("/network.html");
   await newcomer.complete();
-  assert.match(await newcomer.text("#you"), /MB from peers.*server was off/);
+  assert.match(await newcomer.text("#you"), /[kM]B from peers.*server was off/);
   const stats = await newcomer.page.evaluate(() => window.rivuletDemoStats?.());
   assert.ok(stats && stats.offloadRatio > 0.9, JSON.stringify(stats));
 
   await first.page.type("#words", "nebula\n");
-  await says(first, "#hits", /^nebula\.png[\d. ]+MBLoad$/);
+  await says(first, "#hits", /^nebula\.png[\d. ]+kBLoad$/);
   await first.page.click("#hits button");
-  await says(first, "#you strong", /MB from peers/);
+  await says(first, "#you strong", /[kM]B from peers/);
 
   const other = await demo.open("/video.html");
   await says(other, ".tracker", /Signaling: connected/);

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { program } from "../../../scripts/setup/programs.mjs";
+import { smallGallery } from "../../demo/support/small-site.ts";
 import { fullTest } from "../../support/full.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
@@ -15,7 +16,13 @@ async function start(
   variables: Readonly<Record<string, string>> = {},
 ): Promise<{ code: number | null; output: string }> {
   // Tests must not depend on an ffmpeg: the live channel repeats its recording.
-  const env = { ...process.env, ...variables, FFMPEG_PATH: "/dev/null", CHROME_PATH: program("chromium") };
+  const env = {
+    ...process.env,
+    ...variables,
+    FFMPEG_PATH: "/dev/null",
+    CHROME_PATH: program("chromium"),
+    RIVULET_DEMO_GENERATED: await smallGallery(),
+  };
   const child = spawn(process.execPath, ["scripts/start.mjs", ...args], { cwd: root, env });
   let output = "";
   let isTold = false;
