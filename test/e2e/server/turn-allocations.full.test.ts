@@ -1,9 +1,11 @@
 // One machine has no NAT, so the probe's mappings are mocked here. `npm run bench -- nat` has real routers.
+
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { Coturn } from "../../support/coturn.ts";
 import { freePort } from "../../support/free-port.ts";
 import { OWN_HOST } from "../../support/own-host.ts";
@@ -16,7 +18,7 @@ let coturn: Coturn;
 let stage: Stage;
 before(async () => {
   coturn = await Coturn.start("a secret");
-  stage = await openStage({ sizes: { "video.bin": 1_500_000 }, signaling: false });
+  stage = await openStage({ sizes: { "video.bin": 100_000 }, signaling: false });
 });
 after(async () => {
   await stage?.close();
@@ -96,7 +98,8 @@ for (const [seeder, dialler, allocations, attributes = ""] of CASES)
     const server = await startSignalingServer(options, { logger: SILENT_LOGGER });
     t.after(() => server.close());
     const open = (network: Network, given: string) => {
-      stage.origin.files.set("/nat.html", new TextEncoder().encode(blankPage(server.url, given)));
+      const html = blankPage(server.url, `${given} data-patience-ms="60000"`);
+      stage.origin.files.set("/nat.html", new TextEncoder().encode(html));
       const prepare = (page: Page) => page.evaluateOnNewDocument(mockNetwork, network, dialler !== "strict");
       return stage.open("/nat.html", async (page) => void (await prepare(page)));
     };
@@ -105,8 +108,7 @@ for (const [seeder, dialler, allocations, attributes = ""] of CASES)
     assertRight(stage, await fetchAll(a, NAMES));
     const b = await open(dialler, attributes);
     await waitForStats(b, ({ peers }) => peers.length === 1);
-    stage.origin.faults.set("/assets/video.bin", { down: true });
-    t.after(() => stage.origin.faults.clear());
+    t.after(holdResponses(stage.origin, "/assets/video.bin"));
     assertRight(stage, await fetchAll(b, NAMES));
     assert.equal((await stats(b)).peerBytes, stage.totalBytes);
     assert.equal(coturn.allocations - allocatedBefore, allocations);

@@ -5,12 +5,13 @@ import type { Page } from "puppeteer-core";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { fullTest } from "#test/support/full.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { Coturn } from "../../support/coturn.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const SIZES = { "video.bin": 1_500_000 };
+const SIZES = { "video.bin": 300_000 };
 const NAMES = Object.keys(SIZES);
 const TOKEN_SECRET = "a secret of at least thirty-two bytes";
 const RELAY = 'data-store="memory" data-ice-transport-policy="relay"';
@@ -88,9 +89,9 @@ describe("pages that reach each other through a TURN server only", () => {
       .setProtectedHeader({ alg: "HS256" })
       .setExpirationTime("1h")
       .sign(new TextEncoder().encode(TOKEN_SECRET));
-    for (const [name, turnSecret] of [
-      ["relay", coturn.secret],
-      ["wrong", "another secret"],
+    for (const [name, turnSecret, patienceMs] of [
+      ["relay", coturn.secret, 60_000],
+      ["wrong", "another secret", 0],
     ] as const) {
       const options = { port: 0, turnUrls: [coturn.url("udp")], turnSecret, tokenSecret: TOKEN_SECRET };
       const server = await startSignalingServer(options, { logger: SILENT_LOGGER });
@@ -99,7 +100,10 @@ describe("pages that reach each other through a TURN server only", () => {
         [`/${name}.html`, RELAY],
         [`/${name}-who-object.html`, RELAY_WHO_OBJECT],
       ] as const) {
-        const html = blankPage(server.url, `${attributes} data-token="${token}"`);
+        const html = blankPage(
+          server.url,
+          `${attributes} data-patience-ms="${patienceMs}" data-token="${token}"`,
+        );
         stage.origin.files.set(path, new TextEncoder().encode(html));
       }
     }
@@ -115,10 +119,10 @@ describe("pages that reach each other through a TURN server only", () => {
     assertRight(stage, await fetchAll(a, NAMES));
     const b = await stage.open("/relay-who-object.html", watchOneWhoObjects);
     await waitForStats(b, ({ peers }) => peers.length === 1);
-    for (const name of NAMES) stage.origin.faults.set(`/assets/${name}`, { down: true });
+    const release = holdResponses(stage.origin, "/assets/video.bin");
     assertRight(stage, await fetchAll(b, NAMES));
-    stage.origin.faults.clear();
     const { peerBytes, originBytes, peer } = await stats(b);
+    release();
     assert.deepEqual([peerBytes, originBytes], [stage.totalBytes, 0]);
     const [pair, ...others] = await usedPairs(b);
     assert.deepEqual([pair?.local, pair?.remote, others], ["relay", "relay", []]);

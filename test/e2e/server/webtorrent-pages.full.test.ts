@@ -3,13 +3,14 @@ import { createHash, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { after, before, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { KIB, MIB } from "#sdk/base/bytes.ts";
+import { MIB } from "#sdk/base/bytes.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 import { type Chromium, IN_PARALLEL, launchChromium } from "../../support/chromium.ts";
 import { olderVersionsOf, versionsOf } from "../../support/older/versions.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
 import { startTestOrigin, type TestOrigin } from "../../support/test-origin.ts";
-import { Pace } from "../../support/test-origin-pace.ts";
 import { loadSegment, serveHybridLoader } from "../../support/third-party/hybrid-loader-page.ts";
 import { THIRD_PARTY } from "../../support/third-party/packages.ts";
 import { connected, download, seed, serveWebTorrent } from "../../support/third-party/webtorrent-page.ts";
@@ -20,8 +21,7 @@ const HLS = fileURLToPath(new URL("../../../node_modules/hls.js/dist/", import.m
 const media = (name: string) => readFileSync(new URL(`../../support/media/${name}`, import.meta.url));
 const playlist = media("film.m3u8");
 const video = media("film.mpegts");
-/** The viewer whose bandwidth is too low for the video. */
-const SLOW = "slow";
+const LARGEST_SEGMENT_BYTES = 162_432;
 
 describe("pages of others that meet through the tracker", () => {
   let server: SignalingServer;
@@ -33,13 +33,9 @@ describe("pages of others that meet through the tracker", () => {
     server = await startSignalingServer({ port: 0, logLevel: "warn" });
     closers.push(() => server.close());
     tracker = `${server.url}/announce`;
-    // So that this viewer knows the other before it has everything.
-    const slowPace = new Pace(0, 64 * KIB);
     origin = await startTestOrigin({
       files: await playerPages(["p2pml"]),
       mounts: { "/hls/": HLS },
-      paceOf: ({ headers, url }) =>
-        headers["x-viewer"] === SLOW && url?.startsWith("/film") ? slowPace : undefined,
     });
     closers.push(() => origin.close());
     origin.files.set("/film.m3u8", playlist);
@@ -84,14 +80,17 @@ describe("pages of others that meet through the tracker", () => {
   });
 
   it("lets a viewer with P2P Media Loader get segments of a video from another one", async () => {
-    const first = await openPlayer("first");
-    const began = await first.until(({ traffic }) => traffic?.originBytes === video.byteLength, 20_000);
-    assert.ok(began.inTime, JSON.stringify(began.report));
-    const second = await openPlayer(SLOW);
-    const { report } = await second.until(({ bufferedToEnd }) => bufferedToEnd, 30_000);
-    assert.ok(report.bufferedToEnd, JSON.stringify(report));
+    const first = await openPlayer();
+    await waitFor(first.report, { until: ({ traffic }) => traffic?.originBytes === video.byteLength });
+    // It requests the first segments from the origin in any case, and the others from a peer.
+    const release = holdResponses(origin, "/film.mpegts");
+    const second = await openPlayer();
+    await waitFor(second.report, {
+      until: ({ traffic }) => (traffic?.peerBytes ?? 0) >= LARGEST_SEGMENT_BYTES,
+    });
+    release();
+    const report = await waitFor(second.report, { until: ({ bufferedToEnd }) => bufferedToEnd });
     const { peerBytes = 0, originBytes = 0 } = report.traffic ?? {};
-    assert.ok(peerBytes > video.byteLength / 4, JSON.stringify(report.traffic));
     assert.ok(peerBytes + originBytes >= video.byteLength, JSON.stringify(report.traffic));
     assert.deepEqual(new Set(report.segments.map(({ sha256 }) => sha256)), new Set(segmentHashes()));
     await Promise.all([first.close(), second.close()]);
@@ -124,7 +123,7 @@ describe("pages of others that meet through the tracker", () => {
     return { page, close: () => context.close() };
   }
 
-  function openPlayer(viewer: string): Promise<VideoViewer> {
+  function openPlayer(): Promise<VideoViewer> {
     const visit = {
       engine: "p2pml",
       playlist: "/film.m3u8",
@@ -132,7 +131,7 @@ describe("pages of others that meet through the tracker", () => {
       swarm: "video",
       hash: true,
     } as const;
-    return openViewer({ browser: chromium.browser, url: origin.url, viewer, signal: "", tracker, visit });
+    return openViewer({ browser: chromium.browser, url: origin.url, signal: "", tracker, visit });
   }
 });
 
