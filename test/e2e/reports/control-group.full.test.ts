@@ -1,127 +1,85 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KIB } from "#sdk/base/bytes.ts";
 import { seededRandom } from "#sdk/base/random.ts";
-import { startSignalingServer } from "#signaling/index.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
+import { runningServer } from "#test/support/signaling/running-server.ts";
 import { encodePng } from "../../../demo/assets/png.ts";
-import { blankPage, openStage, type Viewer } from "../../support/pages/stage.ts";
+import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const VISITS_PER_GROUP = 24;
-const MAX_VISITS = 200;
-const SIDE = 400;
+const SIDE = 200;
+const random = seededRandom(1);
+/** Noise, so that the browser takes it for content. */
+const HERO = encodePng(
+  { width: SIDE, height: SIDE },
+  Uint8Array.from({ length: SIDE * SIDE * 3 }, () => random.below(256)),
+);
 
-/** Noise, so that the file is large and the browser takes it for content. */
-function hero(): Uint8Array {
-  const random = seededRandom(1);
-  return encodePng(
-    { width: SIDE, height: SIDE },
-    Uint8Array.from({ length: SIDE * SIDE * 3 }, () => random.below(256)),
-  );
+/** Shows the image, and resolves with the page's LCP. */
+const PAINT = `(async () => {
+  const painted = new Promise((resolve) =>
+    new PerformanceObserver((list) => resolve(list.getEntries()[0].startTime)).observe({ type: "largest-contentful-paint" }));
+  const response = await Rivulet.current.fetch("/assets/hero.png");
+  document.querySelector("img").src = URL.createObjectURL(await response.blob());
+  return painted;
+})()`;
+
+/** A page with the default attributes, which has no engine until it needs one. Resolves when it knows its policy. */
+async function visit(stage: Stage, signalUrl: string, scripts: string[] = []): Promise<Viewer> {
+  const html = `<!doctype html><meta charset="utf-8"><title>hero</title><link rel="icon" href="data:,">
+<script src="/sdk/rivulet.js" data-signal="${signalUrl}" data-manifest="/rivulet.json"></script><img alt="">`;
+  stage.origin.files.set("/visit.html", Buffer.from(html));
+  const viewer = await stage.open("/visit.html", async (page) => {
+    page.on("request", (request) => void scripts.push(...(/rivulet[\w-]*\.js\b/.exec(request.url()) ?? [])));
+  });
+  await waitForStats(viewer, ({ tracker, group }) => tracker === "up" && group !== undefined);
+  return viewer;
 }
 
-test("real visits: peers that are made harmful save bytes, and the verdict says that the page is slower", async (t) => {
-  const stage = await openStage({ sizes: {}, files: { "hero.png": hero() }, signaling: false });
+test("the verdict compares the LCP of a visit with peers and of a control visit, which loads no engine", async (t) => {
+  const stage = await openStage({ sizes: {}, files: { "hero.png": HERO }, signaling: false });
   t.after(() => stage.close());
-  const server = await startSignalingServer({ port: 0, logLevel: "warn", reportMs: 1000 });
-  t.after(() => server.close());
+  const server = await runningServer(t, { reportMs: 200 });
   server.setPolicies({ "*": { controlPercent: 50 } });
-  const put = (path: string, attributes: string) =>
-    stage.origin.files.set(
-      path,
-      new TextEncoder().encode(`<!doctype html><meta charset="utf-8"><title>hero</title><link rel="icon" href="data:,">
-<script src="/sdk/rivulet.js" data-signal="${server.url}" data-manifest="/rivulet.json" ${attributes}></script>
-<img data-rivulet="/assets/hero.png" width="${SIDE}" height="${SIDE}" alt="">`),
-    );
-  // The only peer needs some seconds for the image, and the page is told to wait for it.
-  put("/seeder.html", `data-upload-bytes-per-second="${100 * KIB}"`);
-  put("/visit.html", 'data-patience-ms="20000" data-min-bytes-per-second="1000" data-upload="off"');
-  const visit = async (path: string): Promise<Viewer> => {
-    const viewer = await stage.open(path);
-    await viewer.page.waitForFunction(() => (document.querySelector("img")?.naturalWidth ?? 0) > 1, {
-      timeout: 60_000,
-    });
-    await waitForStats(viewer, ({ tracker }) => tracker === "up");
-    return viewer;
+  /** A page draws its group itself. Those of the other group leave before they have anything to report. */
+  const visitIn = async (group: string) => {
+    for (let draws = 0; draws < 40; draws++) {
+      const scripts: string[] = [];
+      const viewer = await visit(stage, server.url, scripts);
+      if ((await stats(viewer)).group === group) return { ...viewer, scripts };
+      await viewer.close();
+    }
+    assert.fail(`No visit is in the group ${group}.`);
   };
 
-  // The seeder is drawn like any visitor, and must not be in the control group.
-  for (let drawn = 0; drawn < 40; drawn++) {
-    const seeder = await visit("/seeder.html");
-    if ((await stats(seeder)).group === "treatment") break;
-    await seeder.close();
-  }
+  const seeder = await visitIn("treatment");
+  await seeder.page.evaluate("Rivulet.current.ready");
+  await seeder.page.evaluate(
+    "Rivulet.current.fetch('/assets/hero.png').then((got) => got.blob()).then(Boolean)",
+  );
 
-  const visits = { treatment: 0, control: 0 };
-  for (
-    let done = 0;
-    done < MAX_VISITS && Math.min(visits.treatment, visits.control) < VISITS_PER_GROUP;
-    done++
-  ) {
-    const viewer = await visit("/visit.html");
-    const { group, peerBytes, originBytes, originReasons } = await stats(viewer);
-    assert.ok(group === "treatment" || group === "control");
-    visits[group]++;
-    if (group === "control")
-      assert.deepEqual([peerBytes, originReasons?.["control-group"]], [0, originBytes]);
-    await viewer.page.evaluate(
-      () =>
-        new Promise<void>((painted) =>
-          new PerformanceObserver(() => painted()).observe({
-            type: "largest-contentful-paint",
-            buffered: true,
-          }),
-        ),
-    );
-    // LCP becomes final when the visitor leaves, and goes out with the last report.
-    await viewer.page.goto("about:blank");
-    await viewer.close();
-  }
+  const control = await visitIn("control");
+  const controlMs = Number(await control.page.evaluate(PAINT));
+  const alone = await waitForStats(control, ({ originBytes }) => originBytes > 0);
+  assert.deepEqual([alone.peerBytes, alone.originReasons?.["control-group"]], [0, HERO.length]);
 
-  const { verdict } = await waitFor(() => server.status(), {
-    until: ({ totals }) => (totals.lcpMs?.count ?? 0) >= visits.treatment + visits.control,
+  const treatment = await visitIn("treatment");
+  await waitForStats(treatment, ({ peers }) => peers.length === 1);
+  t.after(holdResponses(stage.origin, "/assets/hero.png"));
+  const treatmentMs = Number(await treatment.page.evaluate(PAINT));
+  assert.equal((await stats(treatment)).peerBytes, HERO.length);
+
+  await waitFor(() => server.status(), {
+    until: ({ totals }) => totals.originBytes["control-group"] === HERO.length,
   });
-  t.diagnostic(`${JSON.stringify(visits)}: ${verdict.sentence}`);
-  assert.equal(verdict.outcome, "worse");
-  assert.match(verdict.sentence, /^Worse with peers: LCP \d+ % slower \(\d+ to \d+\)\. Saved \d+ %/);
-  assert.ok(verdict.saved && verdict.saved.low > 0.5);
-});
-
-test("a control visit loads no engine, so an engine script that is slow shows as worse", async (t) => {
-  const stage = await openStage({ sizes: {}, files: { "hero.png": hero() } });
-  t.after(() => stage.close());
-  const { server, origin } = stage;
-  assert.ok(server);
-  server.setPolicies({ "*": { controlPercent: 50 } });
-  origin.faults.set("/sdk/rivulet-site.js", { silent: true });
-  const html = `${blankPage(server.url, "", { hasDefaults: true })}<img alt=""><script>
-    const painted = new Promise((resolve) =>
-      new PerformanceObserver(() => resolve()).observe({ type: "largest-contentful-paint" }));
-    const stop = Rivulet.current.on("tracker", async () => {
-      stop();
-      const response = await Rivulet.current.fetch("/assets/hero.png");
-      document.querySelector("img").src = URL.createObjectURL(await response.blob());
-    });
-  </script>`;
-  origin.files.set("/visit.html", Buffer.from(html));
-
-  const verdict = async () => (await server.status()).verdict;
-  for (let done = 0; done < MAX_VISITS && (await verdict()).outcome !== "worse"; done++) {
-    const scripts: string[] = [];
-    const viewer = await stage.open("/visit.html", async (page) => {
-      page.on(
-        "request",
-        (request) => void scripts.push(...(/rivulet[\w-]*\.js\b/.exec(request.url()) ?? [])),
-      );
-    });
-    await viewer.page.evaluate("painted");
-    if ((await stats(viewer)).group === "control")
-      assert.deepEqual([...new Set(scripts)], ["rivulet.js", "rivulet-waiting-reports.js"]);
-    await viewer.page.goto("about:blank");
-    await viewer.close();
-  }
-  const { sentence, visits } = await verdict();
-  t.diagnostic(`${JSON.stringify(visits)}: ${sentence}`);
-  assert.match(sentence, /^Worse with peers: LCP \d+ % slower/);
+  // LCP becomes final when the visitor leaves, and goes out with the last report.
+  for (const { page } of [control, treatment]) await page.goto("about:blank");
+  const { verdict, totals } = await waitFor(() => server.status(), {
+    until: ({ totals }) => totals.lcpMs?.count === 2,
+  });
+  const lcp = verdict.metrics.find(({ name }) => name === "lcp") ?? assert.fail(verdict.sentence);
+  assert.deepEqual([lcp.control, lcp.treatment].map(Math.round), [controlMs, treatmentMs].map(Math.round));
+  assert.equal(totals.peerBytes, HERO.length);
+  assert.deepEqual([...new Set(control.scripts)], ["rivulet.js", "rivulet-waiting-reports.js"]);
 });

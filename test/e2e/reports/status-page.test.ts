@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Page } from "puppeteer-core";
 import type { SignalingOptions, SignalingServer } from "#signaling/index.ts";
 import { bytes, percent } from "#signaling/services/status/page/format.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { fullTest } from "../../support/full.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { fetchAll, stats } from "../../support/pages/visit.ts";
@@ -85,6 +86,7 @@ test("the page's totals are the sum of the stats of a script tag's viewer and a 
     `<!doctype html><script type="module">import { Rivulet } from "/sdk/index.js";
     window.Rivulet = { current: new Rivulet(${JSON.stringify(options)}) };</script>`,
   );
+  t.after(holdResponses(stage.origin, "/assets/a.bin"));
   await fetchAll(module, ["a.bin"]);
   await fetchAll(tag, ["b.bin"]);
 
@@ -104,7 +106,7 @@ test("the page's totals are the sum of the stats of a script tag's viewer and a 
     until: ({ counted, reported }) => isComplete(counted) && isDeepStrictEqual(counted, reported),
   });
   const [origin = 0, decoded = 0, peers = 0, store = 0, uploaded = 0] = counted;
-  assert.ok(peers > 0, String(counted));
+  assert.equal(peers, 700_000);
 
   const { page, requests, console } = await visit(t, server, `/status#token=${TOKEN}`);
   await page.waitForSelector(".totals");
@@ -118,7 +120,7 @@ test("the page's totals are the sum of the stats of a script tag's viewer and a 
   assert.deepEqual(console, []);
 });
 
-test("the page leaves out what is zero or empty, except for the offload and the stalls", async (t) => {
+fullTest("the page leaves out what is zero or empty, except for the offload and the stalls", async (t) => {
   const server = await serve(t, { origins: [stage.origin.url], manifestAllowPrivate: true });
   await report(server, "https://a.example", {});
   const { page } = await visit(t, server, `/status#token=${TOKEN}`);
@@ -132,19 +134,22 @@ test("the page leaves out what is zero or empty, except for the offload and the 
   assert.doesNotMatch((await texts(page, "dd, td")).join("|"), /–|(^|\|)0(?!\s%)/);
 });
 
-test("the page begins with the causes that open pages report, the most frequent first, and with no unknown one", async (t) => {
-  const server = await serve(t);
-  for (const cause of ["adapter-missing", "plain-video", "plain-video", "run this command"])
-    await report(server, "https://www.example", { cause } as ReportFields);
-  const { page } = await visit(t, server, "/status");
-  await page.locator("input[type=password]").fill(TOKEN);
-  await page.keyboard.press("Enter");
-  await shows(
-    page,
-    ".alerts + .causes li",
-    /^[^|]*plain video file.*4 of 8 viewers[^|]*\|[^|]*adapter.2 of 8 viewers[^|]*$/,
-  );
-});
+fullTest(
+  "the page begins with the causes that open pages report, the most frequent first, and with no unknown one",
+  async (t) => {
+    const server = await serve(t);
+    for (const cause of ["adapter-missing", "plain-video", "plain-video", "run this command"])
+      await report(server, "https://www.example", { cause } as ReportFields);
+    const { page } = await visit(t, server, "/status");
+    await page.locator("input[type=password]").fill(TOKEN);
+    await page.keyboard.press("Enter");
+    await shows(
+      page,
+      ".alerts + .causes li",
+      /^[^|]*plain video file.*4 of 8 viewers[^|]*\|[^|]*adapter.2 of 8 viewers[^|]*$/,
+    );
+  },
+);
 
 test("hostile names stay text, in a narrow window too, and their rows filter the page", async (t) => {
   const server = await serve(t);
@@ -202,7 +207,7 @@ fullTest("under a path prefix the page works, and stores no token", async (t) =>
   assert.equal(await page.evaluate(() => sessionStorage.length + localStorage.length), 0);
 });
 
-test("the signaling URL leads a browser to the status page, also under a path prefix", async (t) => {
+fullTest("the signaling URL leads a browser to the status page, also under a path prefix", async (t) => {
   const server = await serve(t, { basePath: "/rivulet" });
   for (const [path, base] of Object.entries({ "/": "", "/rivulet": "/rivulet", "/rivulet/?a": "/rivulet" })) {
     const { page, console } = await visit(t, server, path);

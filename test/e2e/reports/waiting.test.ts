@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fullTest } from "#test/support/full.ts";
 import { blankPage, openStage } from "#test/support/pages/stage.ts";
 import { fetchAll, stats } from "#test/support/pages/visit.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
@@ -33,7 +34,7 @@ test("a page without an engine reports its files and segments as `alone`, and it
   assert.deepEqual([originDecodedBytes, viewers, (await stats(viewer)).originBytes], [123_000, 1, 123_000]);
 });
 
-test("an engine seeds what the tab's earlier pages loaded alone, except with a login", async (t) => {
+fullTest("an engine seeds what the tab's earlier pages loaded alone, except with a login", async (t) => {
   const stage = await openStage({
     sizes: { "paid.bin": 20_000, "a.bin": 30_000 },
     cacheControl: "max-age=600",
