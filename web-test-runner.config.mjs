@@ -1,17 +1,17 @@
 // `wtr`: the tests that need a real browser, test/browser/**/*.test.ts. The last line is `N passed, N failed`.
-import { relative } from "node:path";
+import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { esbuildPlugin } from "@web/dev-server-esbuild";
 import { chromeLauncher } from "@web/test-runner";
+import { build } from "esbuild";
 import { CHROMIUM_ARGS, findProgram } from "./scripts/setup/programs.mjs";
 
 const minute = 60_000;
+const rootDir = fileURLToPath(new URL(".", import.meta.url));
 
 export default {
-  rootDir: fileURLToPath(new URL(".", import.meta.url)),
+  rootDir,
   files: ["test/browser/**/*.test.ts"],
-  nodeResolve: { exportConditions: ["rivulet-source"] },
-  plugins: [esbuildPlugin({ ts: true, target: "es2022" })],
+  plugins: [bundlingPlugin()],
   browsers: [
     chromeLauncher({
       launchOptions: {
@@ -27,6 +27,33 @@ export default {
   testFramework: { config: { timeout: String(minute) } },
   reporters: [countReporter()],
 };
+
+/** Serves a TypeScript file with all that it imports. A request for each module costs more than the tests themselves. */
+function bundlingPlugin() {
+  const bundles = new Map();
+  const bundle = async (path) => {
+    const { outputFiles } = await build({
+      entryPoints: [join(rootDir, path)],
+      outfile: join(rootDir, `${path}.js`),
+      write: false,
+      bundle: true,
+      format: "esm",
+      target: "es2022",
+      conditions: ["rivulet-source"],
+      sourcemap: "inline",
+      sourcesContent: false,
+    });
+    return { body: outputFiles[0].text, type: "js" };
+  };
+  return {
+    name: "bundle",
+    serve({ path }) {
+      if (!/^\/(test|packages)\/.*\.ts$/.test(path)) return undefined;
+      if (!bundles.has(path)) bundles.set(path, bundle(path));
+      return bundles.get(path);
+    },
+  };
+}
 
 /** Prints what failed, as scripts/test/reporter.mjs does, and the last line that scripts/test/test.mjs reads. */
 function countReporter() {
