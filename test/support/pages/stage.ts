@@ -71,21 +71,23 @@ export interface Viewer {
 }
 
 /**
- * Fixed deadlines, for tests of what comes from peers. By default that depends on how fast the origin is beside them, which
- * on one machine is chance.
+ * Deadlines that even a starved page meets, so that what a peer has comes from that peer. By default that depends on how
+ * fast the origin is beside it, which on one machine is chance. A test of a fallback sets its own.
  */
-const FIXED_DEADLINES = { "data-patience-ms": 2500, "data-min-bytes-per-second": 1_000_000 };
+const PATIENT = { "data-patience-ms": 60_000, "data-min-bytes-per-second": 1_000_000 };
 
-/** A script tag's attributes, and the fixed deadlines that they do not set. */
-export function withFixedDeadlines(attributes = ""): string {
-  const missing = Object.entries(FIXED_DEADLINES).filter(([name]) => !attributes.includes(name));
+/** A script tag's attributes, and the patient deadlines that they do not set. */
+export function withPatience(attributes = ""): string {
+  const missing = Object.entries(PATIENT).filter(([name]) => !attributes.includes(name));
   return [attributes, ...missing.map(([name, value]) => `${name}="${value}"`)].join(" ");
 }
+
+export const withFixedDeadlines = withPatience;
 
 /** A page whose script tag serves nothing by itself: the tests call it. */
 export function blankPage(signalUrl: string, attributes = "", { hasDefaults = false } = {}): string {
   return `<!doctype html><meta charset="utf-8"><title>e2e</title>
-<script src="/sdk/rivulet.js" data-signal="${signalUrl}" data-manifest="/rivulet.json" ${hasDefaults ? attributes : withFixedDeadlines(attributes)}></script>`;
+<script src="/sdk/rivulet.js" data-signal="${signalUrl}" data-manifest="/rivulet.json" ${hasDefaults ? attributes : withPatience(attributes)}></script>`;
 }
 
 export async function openStage(options: StageOptions): Promise<Stage> {
