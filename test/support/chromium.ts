@@ -20,6 +20,9 @@ export const FAKE_DEVICES = [
   "--disable-features=WebRtcHideLocalIpsWithMdns",
 ];
 
+/** Pages are drawn without an emulated GPU, which costs a sixth of a short visit's CPU time. They have no WebGL. */
+export const WITHOUT_GPU = ["--disable-gpu", "--disable-software-rasterizer"];
+
 /** How long an unused shared browser stays open, ms. */
 const KEPT_MS = 300;
 
@@ -73,7 +76,7 @@ let users = 0;
  * browser when nobody else wants it.
  */
 export async function shareChromium(contexts: Iterable<BrowserContext>): Promise<Chromium> {
-  shared ??= launchChromium({ args: IN_PARALLEL });
+  shared ??= launchChromium({ args: [...IN_PARALLEL, ...WITHOUT_GPU] });
   users++;
   const { browser } = await shared;
   return {
