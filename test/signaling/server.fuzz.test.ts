@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { SIGNAL_ERROR_CODES } from "@rivulet/sdk/protocol";
 import type { SignalingServer } from "#signaling/index.ts";
 import { fc } from "#test/support/fast-check.ts";
+import { SEED } from "#test/support/seeds.ts";
 import { isFull } from "../support/full.ts";
 import { Attacker, hostileMessages } from "../support/signaling/attacker.ts";
 import { hostileText, VALID_TEXTS } from "../support/signaling/hostile.ts";
@@ -17,9 +18,9 @@ import { waitFor } from "../support/wait-for.ts";
 
 /** Of each path. */
 const SOCKETS = 4;
-const MESSAGES = isFull ? 52_000 : 8000;
+const MESSAGES = isFull ? 52_000 : 4000;
 // Each of these ends its connection (broken UTF-8, more than four times the limit), so there are fewer.
-const ENDING = isFull ? 200 : 40;
+const ENDING = isFull ? 200 : 20;
 const HALF_OPEN = 30;
 const FAST = 10_000_000;
 const LIMITS = {
@@ -101,16 +102,15 @@ async function normalExchange({ url }: SignalingServer): Promise<void> {
   assert.equal((await tracker.announce(903)).incomplete, 1);
 }
 
-function seedOf(t: TestContext): number {
-  const seed = Number(process.env.RIVULET_FUZZ_SEED ?? Math.floor(Math.random() * 2 ** 31));
-  t.diagnostic(`seed ${seed} (RIVULET_FUZZ_SEED=${seed} repeats it)`);
-  return seed;
-}
-
-test(`a server under ${2 * MESSAGES} hostile messages stays alive, responds with known codes, and serves on`, async (t) => {
+test(`a server under ${2 * MESSAGES} hostile messages stays alive, responds with known codes, and serves on: seed ${SEED}`, async (t) => {
   const { logger, lines } = keptLog();
-  const server = await runningServer(t, { ...LIMITS, stunUrls: ["stun:stun.example"] }, { logger });
-  const size = { count: MESSAGES, ending: ENDING, maxMessageBytes: LIMITS.maxMessageBytes, seed: seedOf(t) };
+  // No timeout closes a connection that has not said hello.
+  const server = await runningServer(
+    t,
+    { ...LIMITS, stunUrls: ["stun:stun.example"] },
+    { logger, now: () => 0 },
+  );
+  const size = { count: MESSAGES, ending: ENDING, maxMessageBytes: LIMITS.maxMessageBytes };
   const idle = halfOpen(server);
   const slow = await slowReader(server);
   const share = Math.ceil(MESSAGES / SOCKETS);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Random, seededRandom } from "@rivulet/sdk/protocol";
+import { seedsOf } from "#test/support/seeds.ts";
 import { SimBus, type SimProcess } from "../../support/signaling/sim-bus.ts";
 
 const SWARMS = ["a", "b", "c"].map((letter) => `r:${letter.repeat(64)}`);
@@ -88,9 +89,7 @@ function simulate(seed: number, weather: SimBus["weather"]): void {
   story.assertAgreed();
 }
 
-const SEEDS = Array.from({ length: 12 }, (_, i) => i + 1);
-
-for (const seed of SEEDS) {
+for (const seed of seedsOf({ quick: 3, full: 12 })) {
   test(`on a bus that keeps the order, all processes agree in the end: seed ${seed}`, () => {
     simulate(seed, { loss: 0, disorder: 0 });
   });

@@ -10,6 +10,7 @@ import {
   type Scope,
 } from "#signaling/cluster/messages.ts";
 import { fc } from "#test/support/fast-check.ts";
+import { isFull } from "#test/support/full.ts";
 
 const sender = "0123456789abcdef";
 const swarm = `w:${"a".repeat(40)}`;
@@ -114,6 +115,6 @@ test("whatever JSON comes in any field, it is read or it is not, and nothing is 
         decodeClusterMessage(`${text.slice(0, -1)},"${field}":${json}}`, scope);
       },
     ),
-    { numRuns: 2000, seed: 5 },
+    { numRuns: isFull ? 2000 : 500 },
   );
 });

@@ -19,10 +19,9 @@ export function hostileMessages(
     readonly count: number;
     readonly ending: number;
     readonly maxMessageBytes: number;
-    readonly seed: number;
   },
 ): Hostile[] {
-  const { count, ending, maxMessageBytes, seed } = size;
+  const { count, ending, maxMessageBytes } = size;
   const oversized = fc
     .integer({ min: maxMessageBytes, max: 4 * maxMessageBytes })
     .map((length) => "[".repeat(length));
@@ -39,8 +38,8 @@ export function hostileMessages(
       fc.constant("x".repeat(4 * maxMessageBytes + 1)),
     )
     .map((data) => ({ data, binary: false, ends: true }));
-  const messages = fc.sample(survivable, { numRuns: count - ending, seed });
-  const endings = fc.sample(last, { numRuns: ending, seed });
+  const messages = fc.sample(survivable, { numRuns: count - ending });
+  const endings = fc.sample(last, { numRuns: ending });
   const gap = Math.floor(messages.length / ending);
   return messages.flatMap((message, n) => [
     message,
