@@ -3,6 +3,7 @@ import type { TestContext } from "node:test";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { liveViewer, packager, rightHashes } from "./live-stage.ts";
 import { keptLog, runningServer } from "./running-server.ts";
+import { stopServiceClock } from "./service-clock.ts";
 
 export const SOURCES = ["mapped", "downloaded"] as const;
 export type Viewer = Awaited<ReturnType<typeof liveViewer>>;
@@ -12,7 +13,13 @@ interface EventOptions extends Partial<SignalingOptions> {
   readonly gate?: Parameters<typeof packager>[1];
 }
 
-/** A live stream and a server. Its CDN serves a URL whose `token` begins with "paid", or is the start of the file's name. */
+/** From a segment's last write until a viewer has the playlist that names it. */
+const PUBLISHING_MS = 20;
+
+/**
+ * A live stream, and a server whose manifest service has a stopped clock. The CDN serves a URL whose `token` begins with
+ * "paid", or is the start of the file's name.
+ */
 export async function liveEvent(
   t: TestContext,
   source: (typeof SOURCES)[number] = "mapped",
@@ -28,6 +35,11 @@ export async function liveEvent(
         return (!isValid || revoked.has(token)) && response.writeHead(403).end();
       }),
   );
+  const serviceClock = stopServiceClock(t);
+  const publish: typeof site.publish = (...segment) => {
+    site.publish(...segment);
+    serviceClock.pass(PUBLISHING_MS);
+  };
   const clock = { aheadMs: 0 };
   const { logger, lines } = keptLog();
   const runtime = { logger, epochNow: () => Date.now() + clock.aheadMs };
@@ -36,7 +48,7 @@ export async function liveEvent(
     liveViewer(t, server.url, { base: site.base, n, signature: `?token=paid-${n}`, ...more });
   /** Viewers who have each requested segment 0, and follow its track. */
   const audience = async (count: number) => {
-    site.publish("0.ts");
+    publish("0.ts");
     const viewers = [];
     for (let n = 1; n <= count; n++) viewers.push(await viewer(n));
     for (const one of viewers) assert.deepEqual(await one.ask("0.ts"), rightHashes("0.ts"));
@@ -45,5 +57,5 @@ export async function liveEvent(
     return viewers as [Viewer, Viewer, Viewer, ...Viewer[]];
   };
   const problems = () => lines.filter((line) => line.startsWith("manifest service:")).join("\n");
-  return { ...site, server, clock, revoked, viewer, audience, problems };
+  return { ...site, publish, server, clock, serviceClock, revoked, viewer, audience, problems };
 }

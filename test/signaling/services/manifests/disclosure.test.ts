@@ -6,9 +6,11 @@ import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { tsSegment } from "#test/e2e/players/support/hls-segments.ts";
 import { fc } from "#test/support/fast-check.ts";
-import { isFull } from "#test/support/full.ts";
+import { casesOf, isFull } from "#test/support/full.ts";
+import { SEED } from "#test/support/seeds.ts";
 import { serve } from "#test/support/signaling/manifest-stage.ts";
 import { httpUrl, runningServer } from "#test/support/signaling/running-server.ts";
+import { stopServiceClock } from "#test/support/signaling/service-clock.ts";
 import { storeFolder, vod } from "#test/support/signaling/title-stage.ts";
 import { signedToken, TOKEN_SECRET } from "#test/support/signaling/tokens.ts";
 
@@ -73,6 +75,7 @@ async function site(t: TestContext, source: "folder" | "url" | "login", hasToken
     if (refuse) refuse(response);
     else send(response, fileAt(url), headers.range);
   });
+  stopServiceClock(t);
   const server = await runningServer(t, {
     ...(source === "login"
       ? {
@@ -130,14 +133,17 @@ const ranges = fc.option(
   { nil: undefined, freq: 2 },
 );
 
-for (const [source, hasTokens] of [
-  ["folder", false],
-  ["folder", true],
-  ["url", false],
-  ["url", true],
-  ["login", true],
-] as const)
-  test(`only media that the viewer may play is listed: ${source}, ${hasTokens ? "with" : "without"} tokens`, async (t) => {
+for (const [source, hasTokens] of casesOf(
+  [
+    ["folder", false],
+    ["login", true],
+    ["folder", true],
+    ["url", false],
+    ["url", true],
+  ] as const,
+  2,
+))
+  test(`only media that the viewer may play is listed: ${source}, ${hasTokens ? "with" : "without"} tokens, seed ${SEED}`, async (t) => {
     const { listed } = await site(t, source, hasTokens);
     for (const [name, bytes] of Object.entries(MEDIA))
       assert.equal(await listed(`/a/${name}?token=paid`), bytes.length, name);
@@ -164,7 +170,7 @@ for (const [source, hasTokens] of [
         : token === "paid" || (token === "redirect" && name === "0.ts");
       return name in MEDIA && mayPlay && size >= 1024 && size % 65_536 !== 1;
     });
-    await fc.assert(isSafe, { seed: 83, numRuns: isFull ? 250 : 40 });
+    await fc.assert(isSafe, { numRuns: isFull ? 250 : 40 });
   });
 
 test("no refusal of the CDN gets the hashes that a paying viewer has just got", async (t) => {

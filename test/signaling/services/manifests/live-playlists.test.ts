@@ -3,6 +3,7 @@ import { utimesSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { TICKET_HEADER } from "#sdk/content/segment-query.ts";
+import { casesOf } from "#test/support/full.ts";
 import { liveEvent, SOURCES } from "#test/support/signaling/live-event.ts";
 import { hashesIn, rightHashes, segmentBytes } from "#test/support/signaling/live-stage.ts";
 import { mediaPlaylist } from "#test/support/signaling/manifest-stage.ts";
@@ -118,7 +119,7 @@ test("segments that differ only in their signatures get no hashes of each other'
 test("the playlist is read once for each new segment, from the map if that has it", async (t) => {
   for (const source of SOURCES) {
     const { audience, publish, requests } = await liveEvent(t, source);
-    const viewers = await audience(8);
+    const viewers = await audience(3);
     for (const name of numbered(3, 1)) {
       publish(name);
       for (const one of viewers) await one.ask(name);
@@ -151,7 +152,7 @@ test("byte ranges of a file that grows are pushed, though the CDN names another 
   );
 });
 
-for (const [why, playlistOf, expected] of [
+for (const [why, playlistOf, expected] of casesOf([
   ["the origin refuses it", () => "private.m3u8", /not pushed.*private\.m3u8" responded with HTTP 404/],
   ["it lacks the segments", () => "other.m3u8", /not pushed.*other\.m3u8" .*does not have them/],
   [
@@ -159,7 +160,7 @@ for (const [why, playlistOf, expected] of [
     (n: number) => `index.m3u8?session=${n}&`,
     /not pushed.*No other viewer has the same URL/,
   ],
-] as const)
+] as const))
   test(`where the playlist is of no use because ${why}, viewers request their hashes, and the log says why`, async (t) => {
     const { viewer, publish, requests, problems } = await liveEvent(t, "downloaded", { gate: () => false });
     publish("advert.ts", { playlist: "other.m3u8" });

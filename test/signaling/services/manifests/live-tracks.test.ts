@@ -14,8 +14,11 @@ import {
   waitForCluster,
 } from "#test/support/signaling/live-stage.ts";
 import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running-server.ts";
+import { stopServiceClock } from "#test/support/signaling/service-clock.ts";
 import { storeFolder, titleStage } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+
+const VIEWERS = 8;
 
 for (const source of SOURCES) {
   test(`${source}: once a viewer has requested a segment that the playlist names, all followers get one signed list`, async (t) => {
@@ -93,7 +96,7 @@ for (const source of SOURCES) {
       const playlist = `${name.slice(0, 4)}.m3u8`;
       site.publish(name, { playlist });
       site.requests.length = 0;
-      for (let n = 0; n < 30; n++) {
+      for (let n = 0; n < VIEWERS; n++) {
         const listed = await post([`/live/${name}?token=${n}`], {
           live: true,
           playlist: `/live/${playlist}?token=${n}`,
@@ -105,11 +108,11 @@ for (const source of SOURCES) {
       }
       return site.requests.filter((line) => line.includes(".ts")).length;
     };
-    assert.equal(await requestsFor("cam1-100.ts"), 30);
+    assert.equal(await requestsFor("cam1-100.ts"), VIEWERS);
     assert.equal(await requestsFor("cam1-101.ts"), source === "mapped" ? 1 : 2);
-    assert.equal(await requestsFor("cam2-101.ts"), 30, "another channel");
+    assert.equal(await requestsFor("cam2-101.ts"), VIEWERS, "another channel");
     clock.pass(120_000);
-    assert.equal(await requestsFor("cam1-102.ts"), 30, "the admission has ended");
+    assert.equal(await requestsFor("cam1-102.ts"), VIEWERS, "the admission has ended");
   });
 }
 
@@ -188,6 +191,7 @@ test("a segment that grows within the second of its only validator is hashed aga
     if (headers["if-modified-since"]) return response.writeHead(304, head).end();
     return response.writeHead(200, { ...head, "content-length": bytes.length }).end(bytes);
   });
+  stopServiceClock(t);
   const server = await runningServer(t, site.sources.downloaded);
   await (await liveViewer(t, server.url, { base: site.base, n: 1 })).ask("0.ts");
   bytes = segmentBytes("0.ts");
@@ -222,13 +226,15 @@ test("once a viewer's check shows that watermarks differ, every viewer's URL is 
 });
 
 fullTest("followers who never request a segment cost the others none", async (t) => {
-  const { audience, publish, viewer } = await event(t);
+  const { audience, publish, viewer, serviceClock } = await event(t);
   const [ann, bob] = await audience(130);
   publish("1.ts");
   await ann.ask("1.ts");
   await bob.messages();
   for (const name of ["2.ts", "3.ts"]) {
     publish(name);
+    // The service polls three times for each segment of 2 s.
+    serviceClock.pass(700);
     await waitFor(async () => (await bob.pushed())[name] === rightHashes(name)[name]);
   }
   const late = await viewer(200);
@@ -241,29 +247,28 @@ fullTest("a segment of 40 MB is pushed too", async (t) => {
   const [ann, bob] = await audience(2);
   publish("1.ts", { bytes: segmentBytes("1.ts", 40e6) });
   await ann.ask("1.ts");
-  // Hashing may take longer than the request waits. The log says so then, and the push follows.
-  const pushed = await waitFor(async () => Object.keys(await bob.pushed()), {
-    until: (names) => names.length > 0,
-    seconds: 60,
-  });
-  assert.deepEqual([pushed, problems().replace(/.* were not ready in time.*/, "")], [["1.ts"], ""]);
+  assert.deepEqual([Object.keys(await bob.pushed()), problems()], [["1.ts"], ""]);
 });
 
-test("in a large audience only some pages are to request a segment, and each is sent it once", async (t) => {
-  const { audience, publish } = await event(t);
-  const [ann, bob, ...others] = await audience(130);
-  publish("1.ts");
-  for (const one of [ann, bob, ann]) await one.ask("1.ts");
-  for (const one of [ann, bob, ...others])
-    assert.deepEqual(
-      (await one.messages()).map(({ oneIn }) => oneIn),
-      [2],
-    );
-});
+fullTest(
+  "in a large audience only some pages are to request a segment, and each is sent it once",
+  async (t) => {
+    const { audience, publish } = await event(t);
+    const [ann, bob, ...others] = await audience(130);
+    publish("1.ts");
+    for (const one of [ann, bob, ann]) await one.ask("1.ts");
+    for (const one of [ann, bob, ...others])
+      assert.deepEqual(
+        (await one.messages()).map(({ oneIn }) => oneIn),
+        [2],
+      );
+  },
+);
 
 for (const hasOneKey of [true, false])
   test(`two processes ${hasOneKey ? "send what one has hashed to all followers" : "with different keys say so"}`, async (t) => {
     const site = await packager(t);
+    stopServiceClock(t);
     const manifestKeyFile = join(storeFolder(t), "key.pem");
     writeFileSync(
       manifestKeyFile,

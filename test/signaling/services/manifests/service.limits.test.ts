@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { bytesOf as randomBytes } from "../../../support/client/sample.ts";
 import { codeOf, pathsOf, serve, stage } from "../../../support/signaling/manifest-stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
@@ -150,10 +151,12 @@ test("an origin that falls silent, before or within its response, or that dawdle
 test("a limited number of fetches run, a limited number wait, and further ones are refused; none of the others is lost", async (t) => {
   const options = { manifestConcurrentFetches: 2, manifestMaxQueuedFetches: 1 };
   const files = { "/1": "1", "/2": "2", "/3": "3", "/4": "4" };
-  const { ask, service, origin } = await stage(t, { files, options, origin: { latencyMs: 100 } });
+  const { ask, service, origin } = await stage(t, { files, options });
+  const release = holdResponses(origin, "*");
   const asked = ["/1", "/2", "/3", "/4"].map((name) => ask([name], { address: name }));
   await waitFor(() => service.load().fetchesRunning > 0);
   assert.deepEqual([service.load().fetchesRunning, service.load().fetchesWaiting], [2, 1]);
+  release();
   const statuses = (await Promise.all(asked)).map(({ status }) => status);
   assert.deepEqual(statuses, [200, 200, 200, 503]);
   assert.equal((await ask(["/4"])).status, 200);
@@ -177,10 +180,8 @@ test("requests from one address cause so many fetches and no more, until time ha
 });
 
 test("a request for a slow manifest gets `manifest-preparing`, and the work continues for later requests", async (t) => {
-  const { ask, clock, origin, service } = await stage(t, {
-    files: { "/a": "a" },
-    origin: { latencyMs: 100 },
-  });
+  const { ask, clock, origin, service } = await stage(t, { files: { "/a": "a" } });
+  const release = holdResponses(origin, "/a");
   const asking = ask(["/a"]);
   await waitFor(() => origin.log.requests().length === 1);
   clock.pass(4000);
@@ -189,6 +190,7 @@ test("a request for a slow manifest gets `manifest-preparing`, and the work cont
     [early.status, codeOf(early.body), early.headers["retry-after"]],
     [503, "manifest-preparing", "2"],
   );
+  release();
   await waitFor(() => service.load().fetchesRunning === 0);
   assert.equal((await ask(["/a"])).status, 200);
   assert.equal(origin.log.requests().length, 1);
@@ -196,8 +198,8 @@ test("a request for a slow manifest gets `manifest-preparing`, and the work cont
 });
 
 test("the caches stay within their bytes, however much is asked for", async (t) => {
-  const manifestCacheBytes = 50_000;
-  const bytes = Buffer.alloc(1_000_000, 7);
+  const manifestCacheBytes = 10_000;
+  const bytes = Buffer.alloc(130_000, 7);
   const url = await serve(t, (_request, response) => response.end(bytes));
   const options = { manifestCacheBytes, manifestSegmentCacheBytes: 1000, manifestFetchBurst: 1000 };
   const { ask, service } = await stage(t, { options, alsoAllowed: [url] });

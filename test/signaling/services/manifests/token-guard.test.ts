@@ -3,6 +3,7 @@ import { type TestContext, test } from "node:test";
 import { LINKS_TYPE } from "@rivulet/sdk/content";
 import { signalingOptions } from "#signaling/config/assemble.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
+import { stopServiceClock } from "#test/support/signaling/service-clock.ts";
 import { demandLogin } from "../../../support/login-origin.ts";
 import { bytesOf, mediaPlaylist, serve } from "../../../support/signaling/manifest-stage.ts";
 import { httpUrl, keptLog, runningServer } from "../../../support/signaling/running-server.ts";
@@ -11,7 +12,12 @@ import { startTestOrigin } from "../../../support/test-origin.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 const LOGIN = { Authorization: "Bearer of-the-service" };
-const GUARD = { tokenSecret: TOKEN_SECRET, manifestRequireToken: true, manifestAllowPrivate: true };
+const GUARD = {
+  manifestPatienceMs: 60_000,
+  tokenSecret: TOKEN_SECRET,
+  manifestRequireToken: true,
+  manifestAllowPrivate: true,
+};
 
 async function stage(t: TestContext, options: Partial<SignalingOptions> = {}) {
   const files = new Map(
@@ -28,6 +34,7 @@ async function stage(t: TestContext, options: Partial<SignalingOptions> = {}) {
     ({ authorization }) => authorization === LOGIN.Authorization,
   );
   const manifestCredentials = JSON.stringify({ [origin.url]: LOGIN });
+  stopServiceClock(t);
   const server = await runningServer(t, { ...GUARD, origins: [origin.url], manifestCredentials, ...options });
   const get = (path: string, token: string | undefined, headers: Record<string, string> = {}) =>
     fetch(httpUrl(server, path), {

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running-server.ts";
+import { stopServiceClock } from "#test/support/signaling/service-clock.ts";
 
 const CDN = "https://cdn.example";
 
@@ -11,6 +12,7 @@ const CDN = "https://cdn.example";
 async function openService(t: TestContext) {
   const { logger, lines } = keptLog();
   const folder = mkdtempSync(join(tmpdir(), "rivulet-empty-"));
+  stopServiceClock(t);
   const server = await runningServer(t, { originMap: [`${CDN}/secret/=${folder}`] }, { logger });
   /** `roots`: by path. */
   const play = async (viewer: string, roots: Record<string, string>, playlist = "a.m3u8") => {
