@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { contentNo, dialNo, identity } from "../support/signaling/identities.ts";
-import { runningServer } from "../support/signaling/running-server.ts";
+import { runningServer, STOPPED_CLOCK } from "../support/signaling/running-server.ts";
 import { TestClient } from "../support/signaling/test-client.ts";
 import { TrackerClient } from "../support/signaling/tracker-client.ts";
 import { hashNo, offers, peerIdNo } from "../support/signaling/tracker-texts.ts";
@@ -48,7 +48,11 @@ test("the response to an announce comes before the offers that later ones bring"
 });
 
 test("messages that were sent just before a close frame arrive before it", async (t) => {
-  const server = await runningServer(t, { messageRate: 1, messageBurst: 3, maxRefusedMessages: 0 });
+  const server = await runningServer(
+    t,
+    { messageRate: 1, messageBurst: 3, maxRefusedMessages: 0 },
+    STOPPED_CLOCK,
+  );
   const client = await TestClient.connect(server.url);
   for (let n = 0; n < 5; n++) client.send({ type: "ping" });
   assert.deepEqual(await client.closed, { code: 4000, reason: "rate-limited" });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SignJWT } from "jose";
-import { httpUrl, runningServer } from "../support/signaling/running-server.ts";
+import { httpUrl, runningServer, STOPPED_CLOCK } from "../support/signaling/running-server.ts";
 import { refusedUpgrade, TestClient } from "../support/signaling/test-client.ts";
 import { TrackerClient } from "../support/signaling/tracker-client.ts";
 import { announceText, hashNo, hexOf, offerIdNo, scrapeText } from "../support/signaling/tracker-texts.ts";
@@ -9,7 +9,7 @@ import { TrackerVisitor } from "../support/signaling/tracker-visitor.ts";
 import { waitFor } from "../support/wait-for.ts";
 
 test("the messages of one address are counted together on both paths, and each path reports an excess in its own format", async (t) => {
-  const server = await runningServer(t, { addressMessageRate: 1, addressMessageBurst: 2 });
+  const server = await runningServer(t, { addressMessageRate: 1, addressMessageBurst: 2 }, STOPPED_CLOCK);
   const [own, tracker] = [await TestClient.connect(server.url), await TrackerClient.connect(server.url)];
   own.send({ type: "ping" });
   await own.next("pong");
@@ -21,7 +21,11 @@ test("the messages of one address are counted together on both paths, and each p
 });
 
 test("on the WebTorrent path a client beyond its rate is refused, and closed when it keeps sending", async (t) => {
-  const server = await runningServer(t, { messageRate: 1, messageBurst: 2, maxRefusedMessages: 3 });
+  const server = await runningServer(
+    t,
+    { messageRate: 1, messageBurst: 2, maxRefusedMessages: 3 },
+    STOPPED_CLOCK,
+  );
   const client = await TrackerClient.connect(server.url);
   for (let n = 0; n < 30; n++) client.send(scrapeText(hashNo(1)));
   assert.deepEqual(await client.closed, { code: 4000, reason: "rate-limited" });

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { WebSocket } from "ws";
 import { contentNo, dialNo, identity } from "../support/signaling/identities.ts";
-import { httpUrl, runningServer } from "../support/signaling/running-server.ts";
+import { httpUrl, runningServer, STOPPED_CLOCK } from "../support/signaling/running-server.ts";
 import { refusedUpgrade, TestClient } from "../support/signaling/test-client.ts";
 import { waitFor } from "../support/wait-for.ts";
 
@@ -82,7 +83,11 @@ test("a message cut into very many fragments costs the connection, one cut into 
 });
 
 test("a client beyond its message rate is refused, and closed when it keeps sending", async (t) => {
-  const server = await runningServer(t, { messageRate: 1, messageBurst: 2, maxRefusedMessages: 3 });
+  const server = await runningServer(
+    t,
+    { messageRate: 1, messageBurst: 2, maxRefusedMessages: 3 },
+    STOPPED_CLOCK,
+  );
   const client = await TestClient.connect(server.url);
   for (let n = 0; n < 30; n++) client.send({ type: "ping" });
   assert.deepEqual(await client.closed, { code: 4000, reason: "rate-limited" });
@@ -99,17 +104,21 @@ test("a client that does not say hello in time is closed", async (t) => {
 });
 
 test("a socket that responds to no ping is disconnected and its peer forgotten, while one that does lives on", async (t) => {
-  const server = await runningServer(t, { heartbeatMs: 300 });
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const server = await runningServer(t, { heartbeatMs: 1000 });
   const lively = await TestClient.greet(server.url, ann);
-  let pings = 0;
-  lively.socket.on("ping", () => {
-    pings += 1;
-  });
   const silent = await TestClient.greet(server.url, bob);
   await silent.announce(content);
   silent.socket.pause();
-  await waitFor(() => server.stats().connectionsCut === 1);
-  await waitFor(() => pings > 1);
+  for (const cut of [0, 1, 1]) {
+    const pinged = once(lively.socket, "ping");
+    t.mock.timers.tick(1000);
+    await pinged;
+    // The server reads this after the pong frame.
+    lively.send({ type: "ping" });
+    await lively.next("pong");
+    assert.equal(server.stats().connectionsCut, cut);
+  }
   assert.equal(lively.socket.readyState, WebSocket.OPEN);
   const { connections, members } = server.stats();
   assert.deepEqual({ connections, members }, { connections: 1, members: 0 });

@@ -5,7 +5,7 @@ import { parseContentId } from "@rivulet/sdk/protocol";
 import { SignJWT } from "jose";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { identity } from "../../support/signaling/identities.ts";
-import { runningServer } from "../../support/signaling/running-server.ts";
+import { runningServer, STOPPED_CLOCK } from "../../support/signaling/running-server.ts";
 import { refusedUpgrade, TestClient } from "../../support/signaling/test-client.ts";
 
 const SECRET = "a secret of at least thirty-two bytes";
@@ -18,19 +18,20 @@ const sign = (claims: object = {}, secret = SECRET) =>
     .setProtectedHeader({ alg: "HS256" })
     .sign(new TextEncoder().encode(secret));
 
-/** A server that asks for tokens, and a clock that the test can put forward. */
+/** A server that asks for tokens, and a clock that only the test moves. */
 async function guarded(t: TestContext, options: Partial<SignalingOptions> = {}) {
-  let skewMs = 0;
+  let nowMs = 0;
   const server = await runningServer(
     t,
-    { tokenSecret: SECRET, greetingTimeoutMs: 2000, ...options },
-    { now: () => performance.now() + skewMs },
+    // The server looks for what has expired four times in this timeout.
+    { tokenSecret: SECRET, greetingTimeoutMs: 100, ...options },
+    { now: () => nowMs },
   );
   return {
     withToken: (token: string) => `${server.url}/?token=${token}`,
     url: server.url,
     forward: (ms: number) => {
-      skewMs += ms;
+      nowMs += ms;
     },
   };
 }
@@ -95,7 +96,7 @@ test("the connections of one holder share its messages", async (t) => {
 });
 
 test("an address that connects too fast is refused with 429", async (t) => {
-  const server = await runningServer(t, { addressConnectBurst: 1, addressConnectRate: 1 });
+  const server = await runningServer(t, { addressConnectBurst: 1, addressConnectRate: 1 }, STOPPED_CLOCK);
   const client = await TestClient.connect(server.url);
   assert.deepEqual(await refusedUpgrade(server.url), { status: 429, body: { code: "connecting-too-fast" } });
   client.socket.close();

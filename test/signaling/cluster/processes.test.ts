@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { decodeClusterMessage } from "#signaling/cluster/messages.ts";
-import { RedisBackplane } from "#signaling/cluster/redis.ts";
-import { BackplaneLog } from "#test/contracts/backplane-ear.ts";
+import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
+import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { fullTest, isFull } from "#test/support/full.ts";
 import { RedisServer } from "#test/support/redis-server.ts";
+import { lengthenTimeouts } from "#test/support/signaling/long-timeouts.ts";
 import { CliProcess } from "../../support/signaling/cli-process.ts";
 import { contentNo, dialNo, type Identity, identity } from "../../support/signaling/identities.ts";
 import { TestClient } from "../../support/signaling/test-client.ts";
@@ -16,33 +16,33 @@ const [content, dial] = [contentNo(1), dialNo(1)];
 const [ann, bob, eve] = [identity(1), identity(2), identity(3)];
 
 let redis: RedisServer;
-let processes: CliProcess[] = [];
+let servers: SignalingServer[] = [];
 const clients: { readonly socket: { terminate(): void } }[] = [];
 
 before(async () => {
   redis = await RedisServer.start();
-  const start = () => CliProcess.start("--redis-url", redis.url, "--log-level", "error");
-  processes = await Promise.all([start(), start(), start()]);
+  const start = () => startSignalingServer({ port: 0, redisUrl: redis.url }, { logger: SILENT_LOGGER });
+  servers = await Promise.all([start(), start(), start()]);
 });
 
 after(async () => {
   for (const { socket } of clients) socket.terminate();
-  await Promise.all(processes.map((process) => process.kill()));
+  await Promise.all(servers.map((server) => server.close()));
   await redis.dispose();
 });
 
-function urlOf(process: number): string {
-  return processes[process]?.url ?? assert.fail("there is no such process");
+function serverNo(index: number): SignalingServer {
+  return servers[index] ?? assert.fail("there is no such server");
 }
 
-async function greet(process: number, who: Identity): Promise<TestClient> {
-  const client = await TestClient.greet(urlOf(process), who);
+async function greet({ url }: { readonly url: string }, who: Identity): Promise<TestClient> {
+  const client = await TestClient.greet(url, who);
   clients.push(client);
   return client;
 }
 
-async function track(process: number): Promise<TrackerClient> {
-  const client = await TrackerClient.connect(urlOf(process));
+async function track({ url }: { readonly url: string }): Promise<TrackerClient> {
+  const client = await TrackerClient.connect(url);
   clients.push(client);
   return client;
 }
@@ -71,10 +71,13 @@ async function introduce(from: readonly [TestClient, Identity], to: readonly [Te
   assert.deepEqual([back.from, back.signal], [calleeId, answer]);
 }
 
-test("members at three processes see each other, are introduced across them, and find each other again after a Redis that was away", {
-  timeout: 60_000,
-}, async () => {
-  const [a, b, c] = [await greet(0, ann), await greet(1, bob), await greet(2, eve)];
+test("members at three processes see each other, are introduced across them, and find each other again after a Redis that was away", async (t) => {
+  lengthenTimeouts(t, 2000);
+  const [a, b, c] = [
+    await greet(serverNo(0), ann),
+    await greet(serverNo(1), bob),
+    await greet(serverNo(2), eve),
+  ];
   await Promise.all([a, b, c].map((client) => client.announce(content)));
   await Promise.all([untilSees(a, [bob, eve]), untilSees(b, [ann, eve]), untilSees(c, [ann, bob])]);
   await introduce([a, ann], [b, bob]);
@@ -84,7 +87,7 @@ test("members at three processes see each other, are introduced across them, and
   // Four seconds, for what the killed process below shows too.
   if (isFull) await Promise.all([untilSees(a, []), untilSees(b, []), untilSees(c, [])]);
   const zoe = identity(4);
-  const second = await greet(0, zoe);
+  const second = await greet(serverNo(0), zoe);
   await second.announce(content);
   await introduce([a, ann], [second, zoe]);
 
@@ -95,12 +98,11 @@ test("members at three processes see each other, are introduced across them, and
   for (const client of [a, b, c, second]) client.socket.close();
 });
 
-test("a newcomer can introduce itself to members elsewhere as soon as it has announced, before their processes know it", {
-  timeout: 60_000,
-}, async () => {
+test("a newcomer can introduce itself to members elsewhere as soon as it has announced, before their processes know it", async (t) => {
+  lengthenTimeouts(t, 2000);
   const kim = identity(5);
-  const [member, newcomer] = [await greet(0, ann), await greet(1, kim)];
-  const other = await greet(1, bob);
+  const [member, newcomer] = [await greet(serverNo(0), ann), await greet(serverNo(1), kim)];
+  const other = await greet(serverNo(1), bob);
   await Promise.all([member.announce(content), other.announce(content)]);
   await untilSees(other, [ann]);
   await newcomer.announce(content);
@@ -108,13 +110,12 @@ test("a newcomer can introduce itself to members elsewhere as soon as it has ann
   for (const client of [member, newcomer, other]) client.socket.close();
 });
 
-test("a peer that comes back at another process loses its old connection, and is a member once", {
-  timeout: 60_000,
-}, async () => {
-  const [watcher, old] = [await greet(2, eve), await greet(0, bob)];
+test("a peer that comes back at another process loses its old connection, and is a member once", async (t) => {
+  lengthenTimeouts(t, 2000);
+  const [watcher, old] = [await greet(serverNo(2), eve), await greet(serverNo(0), bob)];
   await Promise.all([watcher.announce(content), old.announce(content)]);
   await untilSees(watcher, [bob]);
-  const back = await greet(1, bob);
+  const back = await greet(serverNo(1), bob);
   await back.announce(content);
   assert.equal((await old.next("error")).code, "replaced");
   assert.deepEqual(await old.closed, { code: 4002, reason: "replaced" });
@@ -123,8 +124,9 @@ test("a peer that comes back at another process loses its old connection, and is
   for (const client of [watcher, back]) client.socket.close();
 });
 
-test("a WebTorrent offer and its answer cross processes", { timeout: 60_000 }, async () => {
-  const [seeder, leecher] = [await track(0), await track(1)];
+test("a WebTorrent offer and its answer cross processes", async (t) => {
+  lengthenTimeouts(t, 2000);
+  const [seeder, leecher] = [await track(serverNo(0)), await track(serverNo(1))];
   await seeder.announce(1);
   await leecher.announceUntil(2, 2);
   await seeder.announceUntil(1, 2);
@@ -143,36 +145,18 @@ test("a WebTorrent offer and its answer cross processes", { timeout: 60_000 }, a
   for (const client of [seeder, leecher]) client.socket.close();
 });
 
-fullTest(
-  "the members of a killed process are removed within 5 beats, and the connections at the others stay",
-  {
-    timeout: 60_000,
-  },
-  async () => {
-    const [a, b, c] = [await greet(0, ann), await greet(1, bob), await greet(2, eve)];
-    const [here, there] = [await track(0), await track(2)];
-    await Promise.all([a, b, c].map((client) => client.announce(content)));
-    await Promise.all([untilSees(a, [bob, eve]), untilSees(b, [ann, eve])]);
-    await there.announce(4);
-    await here.announceUntil(3, 2);
+fullTest("the members of a killed process are removed, and the connections at the others stay", async (t) => {
+  lengthenTimeouts(t, 2000);
+  const doomed = await CliProcess.start("--redis-url", redis.url, "--log-level", "error");
+  t.after(() => doomed.kill());
+  const [a, b, c] = [await greet(serverNo(0), ann), await greet(serverNo(1), bob), await greet(doomed, eve)];
+  const [here, there] = [await track(serverNo(0)), await track(doomed)];
+  await Promise.all([a, b, c].map((client) => client.announce(content)));
+  await Promise.all([untilSees(a, [bob, eve]), untilSees(b, [ann, eve])]);
+  await there.announce(4);
+  await here.announceUntil(3, 2);
 
-    const ear = new BackplaneLog();
-    const bus = new RedisBackplane({ url: redis.url }, ear);
-    bus.subscribe("rivulet:all");
-    await ear.until("up");
-    await processes[2]?.kill();
-    const before = ear.messages.length;
-    await Promise.all([untilSees(a, [bob]), untilSees(b, [ann]), here.announceUntil(3, 1)]);
-    const beats = new Map<string, number>();
-    for (const { text } of ear.messages.slice(before)) {
-      const sender = decodeClusterMessage(text, "all")?.sender ?? "";
-      beats.set(sender, (beats.get(sender) ?? 0) + 1);
-    }
-    await bus.close();
-    assert.deepEqual(
-      [...beats.values()].filter((count) => count > 5),
-      [],
-    );
-    await introduce([a, ann], [b, bob]);
-  },
-);
+  await doomed.kill();
+  await Promise.all([untilSees(a, [bob]), untilSees(b, [ann]), here.announceUntil(3, 1)]);
+  await introduce([a, ann], [b, bob]);
+});

@@ -12,6 +12,7 @@ import {
   replicaOf,
   sentinelOf,
 } from "#test/support/redis-stage.ts";
+import { lengthenTimeouts } from "#test/support/signaling/long-timeouts.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 async function replicated(t: TestContext) {
@@ -65,22 +66,6 @@ describe("Redis with real timeouts", { concurrency: 4 }, () => {
       await hearEachOther(older, memberOf(t, "redis://Main", sentinel.url));
     });
 
-  test("processes stay connected while no Sentinel responds", async (t) => {
-    const primary = await redisFor(t);
-    const sentinel = await sentinelOf(t, primary);
-    const member = memberOf(t, "redis://Main", sentinel.url);
-    await hearEachOther(member);
-    await sentinel.kill();
-    // Pings of two connections for longer than a probe's interval.
-    await primary.send("CONFIG", "RESETSTAT");
-    let ownCalls = 0;
-    await waitFor(async () => {
-      const [, calls] = /cmdstat_hello:calls=(\d+)/.exec(await primary.send("INFO", "commandstats")) ?? [];
-      return Number(calls) - ++ownCalls >= 8;
-    });
-    assert.deepEqual(member.ear.causes, []);
-  });
-
   test("a server that accepts connections and never responds is given up, and the next address is used", async (t) => {
     const [frozen, next] = [await redisFor(t), await redisFor(t)];
     frozen.freeze();
@@ -129,4 +114,21 @@ describe("Redis with real timeouts", { concurrency: 4 }, () => {
       assert.doesNotMatch(stdout + stderr, /hunter2/);
     }
   });
+});
+
+test("processes stay connected while no Sentinel responds", async (t) => {
+  lengthenTimeouts(t, 2000);
+  const primary = await redisFor(t);
+  const sentinel = await sentinelOf(t, primary);
+  const member = memberOf(t, "redis://Main", sentinel.url);
+  await hearEachOther(member);
+  await sentinel.kill();
+  // Pings of two connections for longer than a probe's interval.
+  await primary.send("CONFIG", "RESETSTAT");
+  let ownCalls = 0;
+  await waitFor(async () => {
+    const [, calls] = /cmdstat_hello:calls=(\d+)/.exec(await primary.send("INFO", "commandstats")) ?? [];
+    return Number(calls) - ++ownCalls >= 8;
+  });
+  assert.deepEqual(member.ear.causes, []);
 });

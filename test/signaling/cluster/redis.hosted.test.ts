@@ -13,6 +13,7 @@ import {
   replicaOf,
   sentinelOf,
 } from "#test/support/redis-stage.ts";
+import { lengthenTimeouts } from "#test/support/signaling/long-timeouts.ts";
 
 /** As in docs/server.md#redis. */
 const RULES = ["&rivulet:*", "+@connection", "+publish", "+subscribe", "+unsubscribe"];
@@ -63,6 +64,7 @@ test("the TLS handshake names the host, unless that is an address", async (t) =>
 });
 
 test("a replica, a list of addresses and Sentinels all lead to the primary", async (t) => {
+  lengthenTimeouts(t, 2000);
   const primary = await redisFor(t);
   const [replica, sentinel] = await Promise.all([replicaOf(t, primary), sentinelOf(t, primary, "s/#")]);
   const gone = `127.0.0.1:${await freePort()}`;

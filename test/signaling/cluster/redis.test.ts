@@ -5,6 +5,7 @@ import { backplaneContract } from "#test/contracts/backplane.ts";
 import { BackplaneLog } from "#test/contracts/backplane-ear.ts";
 import { fullTest } from "#test/support/full.ts";
 import { RedisServer } from "#test/support/redis-server.ts";
+import { lengthenTimeouts } from "#test/support/signaling/long-timeouts.ts";
 
 let server: RedisServer;
 
@@ -21,11 +22,13 @@ function connect(): { plane: RedisBackplane; ear: BackplaneLog } {
   return { ear, plane: new RedisBackplane({ url: server.url, random }, ear) };
 }
 
-backplaneContract("redis", async () => ({
-  connect: (events) => new RedisBackplane({ url: server.url, random }, events),
-}));
+backplaneContract("redis", async (t) => {
+  lengthenTimeouts(t, 2000);
+  return { connect: (events) => new RedisBackplane({ url: server.url, random }, events) };
+});
 
-test("a Redis that stops and starts again: down once, up, and the subscriptions as they are by then", async () => {
+test("a Redis that stops and starts again: down once, up, and the subscriptions as they are by then", async (t) => {
+  lengthenTimeouts(t, 2000);
   const [ann, bob] = [connect(), connect()];
   for (const channel of ["a", "b"]) bob.plane.subscribe(channel);
   await Promise.all([ann.ear.until("up"), bob.ear.until("up")]);
@@ -46,7 +49,8 @@ test("a Redis that stops and starts again: down once, up, and the subscriptions 
   await Promise.all([ann.plane.close(), bob.plane.close()]);
 });
 
-test("a Redis that is not there at the start is reported once, and found when it comes up", async () => {
+test("a Redis that is not there at the start is reported once, and found when it comes up", async (t) => {
+  lengthenTimeouts(t, 2000);
   await server.stop();
   const { plane, ear } = connect();
   plane.subscribe("a");

@@ -4,6 +4,9 @@ import { type SignalingOptions, type SignalingServer, startSignalingServer } fro
 import { type Logger, SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import type { Runtime } from "#signaling/ports.ts";
 
+/** No rate limit refills, and no deadline passes. */
+export const STOPPED_CLOCK: Partial<Runtime> = { now: () => 0 };
+
 /** A server on a free port that is closed when the test ends; silent unless it is given another logger. It stores nothing. */
 export async function runningServer(
   t: TestContext,

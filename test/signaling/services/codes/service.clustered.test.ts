@@ -1,29 +1,36 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { Random } from "@rivulet/sdk/protocol";
+import { type Random, seededRandom } from "@rivulet/sdk/protocol";
 import type { ConnectBackplane } from "#signaling/cluster/backplane.ts";
 import { MemoryHub } from "#signaling/cluster/memory.ts";
 import type { SignalingOptions, SignalingServer } from "#signaling/index.ts";
 import { RedisServer } from "#test/support/redis-server.ts";
 import { LINK, misheard, offer, redeem } from "#test/support/share/code-stage.ts";
 import { identity } from "#test/support/signaling/identities.ts";
+import { lengthenTimeouts } from "#test/support/signaling/long-timeouts.ts";
 import { httpUrl, runningServer } from "#test/support/signaling/running-server.ts";
 import { TestClient } from "#test/support/signaling/test-client.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
-function sevenFirst(): Random {
+function sevenFirst(seed: number): Random {
+  const random = seededRandom(seed);
   let draws = 0;
-  return { next: Math.random, below: (bound) => (draws++ === 0 ? 6 : Math.floor(Math.random() * bound)) };
+  return { next: () => random.next(), below: (bound) => (draws++ === 0 ? 6 : random.below(bound)) };
 }
 
-/** Servers that know each other. Each picks the number 7 first. */
+/** Servers that know each other. Each picks the number 7 first. No lookup times out unless the test moves `clock`. */
 async function cluster(
   t: TestContext,
   backplanes: readonly (ConnectBackplane | undefined)[],
-  options: Partial<SignalingOptions> = {},
+  {
+    clock = { nowMs: 0 },
+    ...options
+  }: Partial<SignalingOptions> & { readonly clock?: { nowMs: number } } = {},
 ): Promise<(process: number) => { readonly url: string }> {
   const servers: SignalingServer[] = await Promise.all(
-    backplanes.map((connect) => runningServer(t, options, { random: sevenFirst() }, connect)),
+    backplanes.map((connect, at) =>
+      runningServer(t, options, { random: sevenFirst(1 + at), now: () => clock.nowMs }, connect),
+    ),
   );
   for (const server of servers) {
     const metrics = async (): Promise<string> => (await fetch(httpUrl(server, "/metrics"))).text();
@@ -33,6 +40,7 @@ async function cluster(
 }
 
 test("a code of one process is typed at another, over Redis, and a wrong guess ends it for all", async (t) => {
+  lengthenTimeouts(t, 2000);
   const redis = await RedisServer.start();
   const starting = cluster(t, [undefined, undefined, undefined], { redisUrl: redis.url });
   const at = await starting.finally(() => t.after(() => redis.dispose()));
@@ -89,6 +97,9 @@ test("codes work beside a process that ignores them, as a released one does", as
       ...events,
       onMessage: (channel, text) => text.includes('"broadcast"') || events.onMessage(channel, text),
     });
-  const at = await cluster(t, [connect, connect, deaf]);
-  assert.equal(await redeem(at(1), (await offer(at(0))).code), LINK);
+  const clock = { nowMs: 0 };
+  const at = await cluster(t, [connect, connect, deaf], { clock });
+  const ticking = setInterval(() => (clock.nowMs += 100), 20);
+  const { code } = await offer(at(0)).finally(() => clearInterval(ticking));
+  assert.equal(await redeem(at(1), code), LINK);
 });

@@ -8,6 +8,7 @@ import {
 } from "#signaling/services/reports/exchange-messages.ts";
 import { fullTest } from "#test/support/full.ts";
 import { RedisServer } from "#test/support/redis-server.ts";
+import { lengthenTimeouts } from "#test/support/signaling/long-timeouts.ts";
 import { AudienceStage, SITE } from "../../../support/signaling/audience-stage.ts";
 import { samplesOf } from "../../../support/signaling/figures.ts";
 import { identity } from "../../../support/signaling/identities.ts";
@@ -24,8 +25,9 @@ async function untilKnows(server: SignalingServer, processes: number): Promise<v
   );
 }
 
-/** Starts servers whose cached responses expire only when the test says so. */
+/** Starts servers that wait for each other's responses, and cache them until the test says otherwise. */
 function starter(t: TestContext, options: Partial<SignalingOptions> = {}) {
+  lengthenTimeouts(t, 1000);
   let now = 0;
   return {
     start: (connect?: ConnectBackplane) => runningServer(t, options, { now: () => now }, connect),
@@ -113,8 +115,8 @@ fullTest(
         ...events,
         onMessage: (channel, text) => channel.includes("audience") || events.onMessage(channel, text),
       });
-    const { start } = starter(t);
-    const [current] = [await start(hub.connect), await start(earlier)];
+    const current = await runningServer(t, {}, {}, hub.connect);
+    await runningServer(t, {}, {}, earlier);
     await untilKnows(current, 2);
     await watch(current, 1);
     const { processes, totals } = await current.status();
