@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { plant } from "#test/support/cli/run-cli.ts";
-import { casesOf } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { contentNo, identity } from "../support/signaling/identities.ts";
 import { serve } from "../support/signaling/manifest-stage.ts";
@@ -15,6 +15,8 @@ import { signedToken, TOKEN_SECRET } from "../support/signaling/tokens.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const CLI = "packages/signaling/dist/cli.js";
+/** So that no timeout ends a shutdown early. */
+const PATIENT = ["--close-timeout-ms", "60000"];
 
 interface Run {
   readonly child: ChildProcess;
@@ -61,7 +63,7 @@ const NO_STUN =
 
 for (const signal of casesOf(["SIGTERM", "SIGINT"] as const)) {
   test(`${signal} disconnects every client, and the process exits with 0`, async (t) => {
-    const run = rivuletSignal(t, "--port", "0", "--max-rooms-per-peer", "1", "--drain-ms", "50");
+    const run = rivuletSignal(t, "--port", "0", "--max-rooms-per-peer", "1", "--drain-ms", "50", ...PATIENT);
     const url = await listening(run);
     const client = await TestClient.greet(url, identity(1));
     await client.announce(contentNo(1));
@@ -80,24 +82,27 @@ for (const signal of casesOf(["SIGTERM", "SIGINT"] as const)) {
   });
 }
 
-test("clients leave over the time that is set, and a second signal disconnects the others immediately", async (t) => {
-  const run = rivuletSignal(t, "--port", "0", "--drain-ms", "20000");
-  const url = await listening(run);
-  const [first, second] = [
-    await TestClient.greet(url, identity(1)),
-    await TestClient.greet(url, identity(2)),
-  ];
-  run.child.kill("SIGTERM");
-  assert.equal((await first.next("error")).code, "draining");
-  await first.closed;
-  assert.equal((await second.announce(contentNo(1))).members, 1, "who stays is still served");
-  run.child.kill("SIGTERM");
-  assert.equal((await second.next("error")).code, "draining");
-  assert.deepEqual(await second.closed, { code: 1001, reason: "draining" });
-  assert.equal(await run.ended, 0);
-});
+fullTest(
+  "clients leave over the time that is set, and a second signal disconnects the others immediately",
+  async (t) => {
+    const run = rivuletSignal(t, "--port", "0", "--drain-ms", "600000", ...PATIENT);
+    const url = await listening(run);
+    const [first, second] = [
+      await TestClient.greet(url, identity(1)),
+      await TestClient.greet(url, identity(2)),
+    ];
+    run.child.kill("SIGTERM");
+    assert.equal((await first.next("error")).code, "draining");
+    await first.closed;
+    assert.equal((await second.announce(contentNo(1))).members, 1, "who stays is still served");
+    run.child.kill("SIGTERM");
+    assert.equal((await second.next("error")).code, "draining");
+    assert.deepEqual(await second.closed, { code: 1001, reason: "draining" });
+    assert.equal(await run.ended, 0);
+  },
+);
 
-test("a client that ignores the close frame does not keep the process from exiting with 0", async (t) => {
+fullTest("a client that ignores the close frame does not keep the process from exiting with 0", async (t) => {
   const run = rivuletSignal(t, "--port", "0", "--close-timeout-ms", "50", "--drain-ms", "0");
   const client = await TestClient.greet(await listening(run), identity(1));
   client.socket.pause();
@@ -129,7 +134,7 @@ test("SIGHUP reloads the policy file, and a mistake in it at the start is one li
   assert.equal(mistaken.output.stderr, `rivulet-signal: ${line}\n`);
 });
 
-test("a port that is taken is one line, and exit code 1", async (t) => {
+fullTest("a port that is taken is one line, and exit code 1", async (t) => {
   const first = rivuletSignal(t, "--port", "0");
   const port = new URL(await listening(first)).port;
   const run = rivuletSignal(t, "--port", port);
@@ -140,7 +145,7 @@ test("a port that is taken is one line, and exit code 1", async (t) => {
   );
 });
 
-test("a reader that is gone ends neither a server nor a printing command with a failure", async (t) => {
+fullTest("a reader that is gone ends neither a server nor a printing command with a failure", async (t) => {
   const [help, server] = [rivuletSignal(t, "--help"), rivuletSignal(t, "--port", "0", "--drain-ms", "0")];
   for (const { child } of [help, server]) child.stdout?.destroy();
   assert.equal(await help.ended, 0);
@@ -153,7 +158,7 @@ test("a reader that is gone ends neither a server nor a printing command with a 
   assert.equal(await server.ended, 0);
 });
 
-test("--help and --version print and exit with 0", async (t) => {
+fullTest("--help and --version print and exit with 0", async (t) => {
   const [help, version] = [rivuletSignal(t, "--help"), rivuletSignal(t, "--version")];
   assert.deepEqual([await help.ended, await version.ended], [0, 0]);
   assert.match(help.output.stdout, /^Usage: rivulet-signal/);

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { fullTest } from "#test/support/full.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -29,5 +30,8 @@ async function levelsWith(t: TestContext, files: number, maxConnections: number)
 
 test("a server that may open fewer files than it has connections says so at its start", async (t) => {
   assert.deepEqual(await levelsWith(t, 300, 500), ["info", "warn"]);
+});
+
+fullTest("a server that may open enough files gives no warning", async (t) => {
   assert.deepEqual(await levelsWith(t, 700, 500), ["info"]);
 });

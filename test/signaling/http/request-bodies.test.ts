@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
+import { fullTest } from "#test/support/full.ts";
 import { httpUrl, runningServer } from "#test/support/signaling/running-server.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
@@ -36,7 +37,7 @@ for (const [bytes, sent, kept] of [
     assert.equal(await post("203.0.113.10", QUERY.padEnd(200_000)), 200);
   });
 
-test("the unfinished bodies of all addresses are bounded", async (t) => {
+fullTest("the unfinished bodies of all addresses are bounded", async (t) => {
   const { counts, withhold } = await stage(t);
   for (let n = 0; n < 150; n++) withhold(`11.0.0.${n}`, 240_000);
   // Sooner than the timeout of a request.

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { LogOutput } from "#signaling/monitoring/logger.ts";
-import { fullTest } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
@@ -86,7 +86,7 @@ const LOGS: readonly (readonly [name: string, open: (pipe: Pipe) => number | "pi
   ["on a full disk", () => openSync("/dev/full", "w")],
 ];
 
-for (const [name, open] of LOGS) {
+for (const [name, open] of casesOf(LOGS)) {
   test(`a server with a log ${name} serves, and ends with 0 on a signal`, async (t) => {
     const log = open(pipe(t));
     const args = [CLI, "--port", "0", "--drain-ms", "0", "--log-level", "debug"];
@@ -106,7 +106,7 @@ for (const [name, open] of LOGS) {
   });
 }
 
-test("a first run in a terminal begins with a plain line, and has no warning", async (t) => {
+fullTest("a first run in a terminal begins with a plain line, and has no warning", async (t) => {
   const flags = "--port 0 --max-connections 10 --manifest-store-bytes 0 --origin-map http://localhost/=docs";
   const command = `exec "${process.execPath}" ${CLI} ${flags}`;
   const terminal = spawn("script", ["-qec", command, "/dev/null"], { cwd: ROOT });

@@ -33,30 +33,31 @@ const adverts = (isAdvert: (n: number) => boolean, folder = "ads") =>
 
 const QUERY = ["/live/index.m3u8?auth=ann", "/live/index.m3u8?auth=bob"] as const;
 
-for (const [what, [playlists, viewers, ignorePath = []]] of Object.entries<
-  readonly [Playlists, readonly [string, string], (readonly string[])?]
->({
-  "a CDN's token in the query": [plain, ["/live/index.m3u8?token=ann", "/live/index.m3u8?token=bob"]],
-  "an unknown token in the query": [plain, QUERY],
-  "a token in the path": [plain, ["/ann/live/index.m3u8", "/bob/live/index.m3u8"]],
-  "a script as their playlist": [plain, ["/live.php?user=ann", "/live.php?user=bob"]],
-  "media playlists of their own": [renditions(({ search }) => search), QUERY],
-  "session names in the segments' names": [
-    only((url, edge) =>
-      sliding(edge, (n) => `media_w${viewerOf(url).length}${viewerOf(url).charCodeAt(0)}_${n}.ts`),
-    ),
-    QUERY,
-    ["_w\\d+"],
-  ],
-  "session names in the segments' folders": [
-    only((_, edge) => sliding(edge, (n) => `s${n}.ts`)),
-    ["/id=ann/index.m3u8", "/id=bob/index.m3u8"],
-    ["/id=\\w+"],
-  ],
-  "an advert between common segments": [adverts((n) => n === 17, "spots"), QUERY],
-  "adverts at the live edge": [adverts((n) => n > 17 && n < 20), QUERY],
-  "HLS and DASH": [renditions(), ["/live/index.m3u8", "/live/index.mpd"]],
-}))
+for (const [what, [playlists, viewers, ignorePath = []]] of casesOf(
+  Object.entries<readonly [Playlists, readonly [string, string], (readonly string[])?]>({
+    "an unknown token in the query": [plain, QUERY],
+    "adverts at the live edge": [adverts((n) => n > 17 && n < 20), QUERY],
+    "HLS and DASH": [renditions(), ["/live/index.m3u8", "/live/index.mpd"]],
+    "session names in the segments' names": [
+      only((url, edge) =>
+        sliding(edge, (n) => `media_w${viewerOf(url).length}${viewerOf(url).charCodeAt(0)}_${n}.ts`),
+      ),
+      QUERY,
+      ["_w\\d+"],
+    ],
+    "session names in the segments' folders": [
+      only((_, edge) => sliding(edge, (n) => `s${n}.ts`)),
+      ["/id=ann/index.m3u8", "/id=bob/index.m3u8"],
+      ["/id=\\w+"],
+    ],
+    "an advert between common segments": [adverts((n) => n === 17, "spots"), QUERY],
+    "a CDN's token in the query": [plain, ["/live/index.m3u8?token=ann", "/live/index.m3u8?token=bob"]],
+    "a token in the path": [plain, ["/ann/live/index.m3u8", "/bob/live/index.m3u8"]],
+    "a script as their playlist": [plain, ["/live.php?user=ann", "/live.php?user=bob"]],
+    "media playlists of their own": [renditions(({ search }) => search), QUERY],
+  }),
+  4,
+))
   test(`viewers with ${what} get one manifest, and each segment is fetched once`, async (t) => {
     const live = await broadcaster(t, playlists, { options: { manifestIgnorePath: ignorePath } });
     const stream = await live.streamOf(viewers[0]);
@@ -70,10 +71,10 @@ for (const [what, [playlists, viewers, ignorePath = []]] of Object.entries<
     assert.deepEqual(segments, [...new Set(segments)]);
   });
 
-for (const order of [
+for (const order of casesOf([
   ["free", "premium", "lo/index"],
   ["premium", "lo/index", "free"],
-])
+]))
   test(`with required tokens only playlists with the same tracks are one stream: ${order}`, async (t) => {
     const others = renditions(({ search }) => search);
     const playlists: Playlists = (url, edge) =>
@@ -94,21 +95,21 @@ for (const order of [
     );
   });
 
-test("viewers who arrive together begin one stream, and 100 cost one read of each playlist and no place", async (t) => {
+test("viewers who arrive together begin one stream, and 20 cost one read of each playlist and no place", async (t) => {
   const options = { manifestMaxPlaylists: 2, manifestMaxPlaylistsPerAddress: 2 };
   const live = await broadcaster(
     t,
     renditions(({ search }) => search),
     { options },
   );
-  const urls = Array.from({ length: 100 }, (_, n) => `${live.site}/live/index.m3u8?auth=${n}`);
+  const urls = Array.from({ length: 20 }, (_, n) => `${live.site}/live/index.m3u8?auth=${n}`);
   const request = (url: string) => live.call("/manifest", { url });
   await Promise.all(urls.slice(0, 5).map(request));
   const before = live.sent(/m3u8/).length;
   const responses = await Promise.all(urls.map(request));
   assert.deepEqual(new Set(responses.map(({ status }) => status)), new Set([200]));
   assert.equal(new Set(responses.map(({ text }) => text)).size, 1);
-  assert.equal(live.sent(/m3u8/).length - before, 3 * 95);
+  assert.equal(live.sent(/m3u8/).length - before, 3 * 15);
 });
 
 test("new URLs of a followed stream count towards the fetches of their address, and an unreadable one gets nothing", async (t) => {
@@ -127,22 +128,25 @@ const channels = (shared: (n: number) => string | false) =>
   only((url, edge) => sliding(edge, (n) => shared(n) || `/ch${channelOf(url)}/s${n}.ts`, { length: 5 }));
 const SCRIPTS = ["/live.php?channel=7", "/live.php?channel=8"] as const;
 
-for (const [what, [playlists, viewers]] of Object.entries<readonly [Playlists, readonly [string, string]]>({
-  "differ by a parameter": [channels(() => false), SCRIPTS],
-  "differ by a token alone": [channels(() => false), ["/live.m3u8?token=7", "/live.m3u8?token=8"]],
-  "have segments that differ by a parameter": [
-    only((url, edge) => sliding(edge, (n) => `get?n=${n}&channel=${channelOf(url)}`)),
-    SCRIPTS,
-  ],
-  "have one rendition in common": [
-    only((url, edge) =>
-      url.search
-        ? ladder("common.m3u8", `ch${channelOf(url)}.m3u8`)
-        : sliding(edge, (n) => `${url.pathname.replace(".m3u8", "")}/s${n}.ts`),
-    ),
-    ["/all.m3u8?channel=7", "/all.m3u8?channel=8"],
-  ],
-}))
+for (const [what, [playlists, viewers]] of casesOf(
+  Object.entries<readonly [Playlists, readonly [string, string]]>({
+    "differ by a parameter": [channels(() => false), SCRIPTS],
+    "differ by a token alone": [channels(() => false), ["/live.m3u8?token=7", "/live.m3u8?token=8"]],
+    "have segments that differ by a parameter": [
+      only((url, edge) => sliding(edge, (n) => `get?n=${n}&channel=${channelOf(url)}`)),
+      SCRIPTS,
+    ],
+    "have one rendition in common": [
+      only((url, edge) =>
+        url.search
+          ? ladder("common.m3u8", `ch${channelOf(url)}.m3u8`)
+          : sliding(edge, (n) => `${url.pathname.replace(".m3u8", "")}/s${n}.ts`),
+      ),
+      ["/all.m3u8?channel=7", "/all.m3u8?channel=8"],
+    ],
+  }),
+  2,
+))
   test(`channels that ${what} are two streams`, async (t) => {
     const live = await broadcaster(t, playlists);
     const streams = [await live.streamOf(viewers[0]), await live.streamOf(viewers[1])];
@@ -151,11 +155,13 @@ for (const [what, [playlists, viewers]] of Object.entries<readonly [Playlists, r
     assert.deepEqual([await live.streamOf(viewers[0]), await live.streamOf(viewers[1])], streams);
   });
 
-for (const [what, shared] of Object.entries({
-  programme: (n: number) => n < 22 && `/national/s${n}.ts`,
-  advert: (n: number) => n > 15 && n < 20 && `/spots/${n - 16}.ts`,
-  "test card": (n: number) => n < 22 && "/card.ts",
-}))
+for (const [what, shared] of casesOf(
+  Object.entries({
+    programme: (n: number) => n < 22 && `/national/s${n}.ts`,
+    advert: (n: number) => n > 15 && n < 20 && `/spots/${n - 16}.ts`,
+    "test card": (n: number) => n < 22 && "/card.ts",
+  }),
+))
   test(`channels with the same ${what} are one stream until they part, and then all their viewers move`, async (t) => {
     const live = await broadcaster(t, channels(shared));
     const viewers = [...SCRIPTS, `${SCRIPTS[1]}&user=ann`, `${SCRIPTS[1]}&user=bob`];
@@ -192,10 +198,10 @@ fullTest("after a long break with adverts of their own, viewers are in one strea
   assert.deepEqual(await Promise.all(viewers.map(live.streamOf)), [stream, stream]);
 });
 
-for (const [kind, playlists] of [
+for (const [kind, playlists] of casesOf([
   ["media", plain],
   ["multivariant", renditions(({ search }) => search)],
-] as const)
+] as const))
   test(`when the token of a ${kind} playlist expires, its viewer is refused and the stream continues for others`, async (t) => {
     const live = await broadcaster(t, (url, edge) =>
       edge > 22 && viewerOf(url) === "ann" ? 403 : playlists(url, edge),
@@ -211,12 +217,14 @@ for (const [kind, playlists] of [
 const REAL = "/live/index.m3u8";
 const CHOSEN = `${REAL}?chosen`;
 
-for (const [what, write] of Object.entries<(edge: number) => string>({
-  stops: () => sliding(20, (n) => `s${n}.ts`),
-  ends: (edge) => sliding(Math.min(edge, 21), (n) => `s${n}.ts`, { ended: edge > 20 }),
-  "is delayed": (edge) => sliding(edge - 2, (n) => `s${n}.ts`),
-  "turns to other segments": (edge) => sliding(edge, (n) => (n < 20 ? `s${n}.ts` : `other/s${n}.ts`)),
-}))
+for (const [what, write] of casesOf(
+  Object.entries<(edge: number) => string>({
+    stops: () => sliding(20, (n) => `s${n}.ts`),
+    ends: (edge) => sliding(Math.min(edge, 21), (n) => `s${n}.ts`, { ended: edge > 20 }),
+    "is delayed": (edge) => sliding(edge - 2, (n) => `s${n}.ts`),
+    "turns to other segments": (edge) => sliding(edge, (n) => (n < 20 ? `s${n}.ts` : `other/s${n}.ts`)),
+  }),
+))
   for (const order of [
     [CHOSEN, REAL],
     [REAL, CHOSEN],

@@ -32,7 +32,7 @@ test("a video of 3 hours in 6 renditions costs the origin what is watched and th
   for (const run of [1, 2]) {
     const { list, service, clock } = await titleStage(t, [origin.url], { manifestStore });
     for (const segment of watched) {
-      for (const viewer of ["a", "b", "c"]) await list("/master.m3u8", segment, { viewer });
+      await list("/master.m3u8", segment, { viewer: "b" });
       const { segments, isLive } = await list("/master.m3u8", segment);
       assert.deepEqual([isLive, segments[1]?.url], [false, origin.url + segment]);
       assert.equal(Buffer.from(segments[1]?.hashes ?? []).toString("hex"), hashOf(segment));

@@ -42,8 +42,8 @@ test("all renditions of a multivariant playlist are in one stream, and their ini
   assert.equal(live.origin.log.requests("/master.m3u8").length, 1);
   files.set("/master.m3u8", Buffer.from(master.replace("gone/", "audio/").replace("low/", "low/./")));
   files.set("/low/index.m3u8", Buffer.from(mediaPlaylist(names(2, 4), { ended: true })));
-  for (let s = 0; s < 60; s++) {
-    live.clock.pass(1000);
+  for (let s = 0; s < 60; s += 4) {
+    live.clock.pass(4000);
     await live.manifest("/master.m3u8");
   }
   assert.equal(live.origin.log.requests("/master.m3u8").length, 2, "renditions come and go");

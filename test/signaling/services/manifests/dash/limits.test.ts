@@ -93,18 +93,22 @@ test("a damaged index gives no segments or valid ranges, and never throws", () =
   );
 });
 
-test("/manifest does not expand the millions of segments of a short MPD", { timeout: 60_000 }, async (t) => {
-  const periods = Array.from({ length: 250 }, (_, id) =>
-    period(NUMBERED, 'duration="PT27H"').replace('id="v"', `id="${id}"`),
-  );
-  const files = {
-    "/long.mpd": mpd(periods.join("")),
-    "/a.mpd": mpd(period(NUMBERED, 'duration="PT2S"') + periods.join("")),
-  };
-  const { failure, manifest, warnings } = await stage(t, {
-    files: { ...files, "/1.m4s": "1", "/init.mp4": "0" },
-  });
-  assert.equal(await failure("/long.mpd"), "422 too-many-segments");
-  assert.deepEqual(pathsOf(await manifest("/a.mpd")), ["1.m4s", "init.mp4"]);
-  assert.match(warnings.join(), /left out.*manifestMaxSegments/);
-});
+fullTest(
+  "/manifest does not expand the millions of segments of a short MPD",
+  { timeout: 60_000 },
+  async (t) => {
+    const periods = Array.from({ length: 250 }, (_, id) =>
+      period(NUMBERED, 'duration="PT27H"').replace('id="v"', `id="${id}"`),
+    );
+    const files = {
+      "/long.mpd": mpd(periods.join("")),
+      "/a.mpd": mpd(period(NUMBERED, 'duration="PT2S"') + periods.join("")),
+    };
+    const { failure, manifest, warnings } = await stage(t, {
+      files: { ...files, "/1.m4s": "1", "/init.mp4": "0" },
+    });
+    assert.equal(await failure("/long.mpd"), "422 too-many-segments");
+    assert.deepEqual(pathsOf(await manifest("/a.mpd")), ["1.m4s", "init.mp4"]);
+    assert.match(warnings.join(), /left out.*manifestMaxSegments/);
+  },
+);

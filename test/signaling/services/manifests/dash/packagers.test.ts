@@ -10,7 +10,7 @@ import { readerStage } from "../../../../support/signaling/reader-stage.ts";
 /** How a media segment begins: with one of these MP4 boxes, or a WebM cluster. */
 const SEGMENT_START = /^....(styp|sidx|moof)|^.C\xb6u/s;
 
-for (const name of casesOf(Object.keys(ON_DEMAND) as (keyof typeof ON_DEMAND)[], 2))
+for (const name of casesOf(Object.keys(ON_DEMAND) as (keyof typeof ON_DEMAND)[]))
   test(`all media of ${name} is found, segment by segment`, async (t) => {
     const root = await packageVideo(t, name);
     const media = (await readdir(root)).filter((file) => !/^source|\.(mpd|m3u8)$/.test(file)).sort();
