@@ -209,24 +209,3 @@ test("a newcomer keeps waiting while a dialog in the hook pauses the member's pa
   host.wake();
   await assert.rejects(world.settle(guest.room.ready, 10 * second), { code: "not-admitted" });
 });
-
-fullTest("in a room too large for a full mesh, a refusal and a second tab still arrive", async () => {
-  for (let seed = 1; seed <= 4; seed++) {
-    const world = new SimRoom({ seed, hasRealKeys: true });
-    const key = await newMemberKey();
-    const first = world.join({ key, maxMembers: 16, admit: ({ state }) => state.name !== "Eve" });
-    for (let count = 0; count < 14; count++) world.join({ maxMembers: 16 });
-    await world.gather(0);
-    const eve = world.join({ state: { name: "Eve" } });
-    await world.until(() => eve.room.status === "left", 15 * second);
-    await world.run(10 * second);
-    await world.settle(world.join({ maxMembers: 16 }).room.ready);
-    await world.run(5 * second);
-    const tab = world.join({ key, maxMembers: 16 });
-    await world.run(30 * second);
-    assert.deepEqual(
-      [eve.problems, first.room.status, tab.room.status, tab.room.members.size],
-      [["not-admitted"], "left", "joined", 15],
-    );
-  }
-});

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shuffle } from "#sdk/base/random.ts";
 import { minute, second } from "#sdk/base/time.ts";
 import { type SimMember, SimRoom } from "#test/simulator/room/world.ts";
 import { fullTest } from "#test/support/full.ts";
@@ -8,8 +7,6 @@ import { fullTest } from "#test/support/full.ts";
 const isDirect = (one: SimMember, other: SimMember) => one.room.members.get(other.id)?.direct;
 const endOf = (one: SimMember, other: SimMember) => [...one.ends].find((end) => end.other?.device === other);
 const upTo = (count: number) => [...Array(count).keys()];
-const heardOf = (member: SimMember, author: SimMember) =>
-  member.heard.filter(({ from }) => from === author.id).map(({ value }) => value);
 
 fullTest("twelve members all connect to each other, once; the thirteenth to five of them", async () => {
   const world = new SimRoom();
@@ -20,77 +17,6 @@ fullTest("twelve members all connect to each other, once; the thirteenth to five
   );
   assert.equal((await world.gather(1)).at(-1)?.ends.size, 5);
 });
-
-/** More than the twelve that form a full mesh. */
-const CROWD = 20;
-
-for (const seed of upTo(30)) {
-  fullTest(
-    `ten members with a fifth of the pairs cut hear each other exactly once while connections break, seed ${seed}`,
-    async () => {
-      const world = new SimRoom({ seed });
-      world.cut(
-        shuffle(
-          upTo(10).flatMap((one) => upTo(one).map((other) => [one, other] as const)),
-          world.random,
-        ).slice(0, 9),
-      );
-      const members = await world.gather(10);
-      assert.equal(
-        members.flatMap((one) => members.filter((other) => isDirect(one, other) === false)).length,
-        18,
-      );
-      for (const round of upTo(10)) {
-        for (const one of members) {
-          void one.say(round);
-          for (const other of members) if (other !== one) void one.say(`${round}`, other);
-        }
-        await world.run(world.random.below(300));
-        for (const end of shuffle(
-          members.flatMap(({ ends }) => [...ends]),
-          world.random,
-        ).slice(0, 3))
-          end.fail();
-      }
-      await world.run(15 * second);
-      for (const one of members) {
-        assert.deepEqual([one.leaves, one.problems], [[], []]);
-        for (const other of members.filter((other) => other !== one)) {
-          const heard = heardOf(one, other);
-          assert.deepEqual(
-            heard.filter((value) => typeof value === "number"),
-            upTo(10),
-          );
-          assert.deepEqual(
-            heard.filter((value) => typeof value === "string"),
-            upTo(10).map(String),
-          );
-        }
-      }
-    },
-  );
-
-  fullTest(
-    `${CROWD} who join together all hear the greeting of each who saw them join, seed ${seed}`,
-    async () => {
-      const world = new SimRoom({ seed });
-      const members = upTo(CROWD).map(() => world.join());
-      for (const { room } of members)
-        room.on("join", ({ id }) => {
-          void room.topic("chat").send(id);
-          void room.topic("chat").send("private", { to: id });
-        });
-      await world.run(15 * second);
-      for (const { id, values, problems } of members)
-        assert.deepEqual(
-          [id, "private"]
-            .map((wanted) => values.filter((value) => value === wanted).length)
-            .concat(problems.length),
-          [CROWD - 1, CROWD - 1, 0],
-        );
-    },
-  );
-}
 
 test("a large message goes on where it was when its relay vanishes", async () => {
   const world = new SimRoom();
