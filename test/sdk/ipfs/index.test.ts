@@ -23,11 +23,10 @@ import { peersHave } from "../../support/client/site.ts";
 
 type Given = NonNullable<Parameters<Site["visit"]>[0]>;
 
-async function stage(
-  t: TestContext,
-  files: Parameters<typeof importToIpfs>[0] = { "a b/film.mp4": VIDEO, empty: bytesOf(0) },
-) {
-  return stageOf(t, await importToIpfs(files));
+const usual = await importToIpfs({ "a b/film.mp4": VIDEO, empty: bytesOf(0) });
+
+async function stage(t: TestContext, files?: Parameters<typeof importToIpfs>[0]) {
+  return stageOf(t, files ? await importToIpfs(files) : usual);
 }
 
 async function stageOf(t: TestContext, imported: Imported) {

@@ -12,7 +12,7 @@ import { create } from "multiformats/hashes/digest";
 import { Ipfs } from "#sdk/ipfs/index.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { bytesIn } from "#test/support/client/site.ts";
-import { fullTest } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { type Imported, importToIpfs, V0 } from "#test/support/ipfs.ts";
 import { Dag, FILE, FOLDER } from "#test/support/ipfs-dag.ts";
 
@@ -102,7 +102,7 @@ test("inlined roots, folders, files and leaves need no gateway", async () => {
 test("a name in a sharded folder is found through its own shards only", async () => {
   const names = Array.from({ length: 150 }, (_, at) => `ü ${at}`);
   const files = Object.fromEntries(names.map((name) => [name, Buffer.from(name)]));
-  for (const shardFanoutBits of [3, 8, 10]) {
+  for (const shardFanoutBits of casesOf([3, 8, 10])) {
     const { text, asked } = open(await importToIpfs(files, { shardSplitThresholdBytes: 1, shardFanoutBits }));
     assert.equal(await text("ü 7"), "ü 7");
     assert.ok(asked.length < 7, `${asked.length} blocks`);

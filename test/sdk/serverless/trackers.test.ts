@@ -157,9 +157,9 @@ test("beside a server the overlay names two peers, none as complete, and all whe
 });
 
 test("an offer that is not answered ends its dial, and its holder is forgotten", async (t) => {
-  const { join } = stage(t);
+  const { world, join } = stage(t);
   let skippedMs = 0;
-  const [far, near] = [await join(), await join({ now: () => performance.now() + skippedMs })];
+  const [far, near] = [await join(), await join({ now: () => world.now() + skippedMs })];
   near.tracker.introduce({ to: far.peer, content, dial, signal });
   await far.log.until("introduction");
   skippedMs = 5000;

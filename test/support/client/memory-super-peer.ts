@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { parsePeerId } from "#sdk/base/ids.ts";
 import type { Connection, ConnectionEvents, TrackerEvents } from "#sdk/engine/ports.ts";
+import { TICK_MS } from "#sdk/overlay/node.ts";
 import type { Dialler, Listener } from "#sdk/overlay/ports.ts";
 import { mathRandom } from "#sdk/platform/crypto.ts";
 import { CombinedTracker } from "#sdk/serverless/combined-tracker.ts";
@@ -19,6 +20,8 @@ export class MemorySuperPeer {
   readonly #trackers: CombinedTracker[] = [];
   readonly #ends: (readonly [Connection, ConnectionEvents])[] = [];
   #accepting!: ConnectionEvents;
+  #nowMs = 0;
+  #readAt = performance.now();
 
   constructor() {
     const swarm = this.wires.transport();
@@ -37,7 +40,7 @@ export class MemorySuperPeer {
       endpoint: async () => dialler,
       addresses: [{ host: "127.0.0.1", port: 1, certificate: this.#nodeId.repeat(2) }],
       server: signaling && ((events: TrackerEvents) => signaling.tracker({ peer, events })),
-      now: () => performance.now(),
+      now: this.now,
       random: mathRandom,
       mayServe: () => true,
       isConnected: () => false,
@@ -47,6 +50,14 @@ export class MemorySuperPeer {
     this.#trackers.push(tracker);
     return { peer, tracker, log };
   }
+
+  /** A pause of this process counts as one tick, so that no timeout expires on a busy machine. */
+  readonly now = (): number => {
+    const readAt = performance.now();
+    this.#nowMs += Math.min(readAt - this.#readAt, TICK_MS);
+    this.#readAt = readAt;
+    return this.#nowMs;
+  };
 
   breakLinks(): void {
     for (const [end, events] of this.#ends.splice(0)) {

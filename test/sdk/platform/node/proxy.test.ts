@@ -18,36 +18,42 @@ const NONE = Object.fromEntries(
   ]),
 );
 
-test("files are sent where only a proxy with a password leads to the signaling server", {
-  timeout: 60_000,
-}, async (context) => {
-  const { certPath, keyPath } = makeCertificate(plant(context));
-  const tls = { tlsCert: certPath, tlsKey: keyPath };
-  const server = await startSignalingServer({ port: 0, ...tls }, { logger: SILENT_LOGGER });
-  context.after(() => server.close());
-  const proxy = await startConnectProxy({ user: "me:a word" });
-  context.after(() => proxy.close());
-  const { port } = new URL(server.url);
-  const signal = ["--signal", `wss://localhost:${port}`];
-  const env = { ...NONE, https_proxy: `http://me:a%20word@${proxy.host}`, NODE_EXTRA_CA_CERTS: certPath };
+fullTest(
+  "files are sent where only a proxy with a password leads to the signaling server",
+  {
+    timeout: 60_000,
+  },
+  async (context) => {
+    const { certPath, keyPath } = makeCertificate(plant(context));
+    const tls = { tlsCert: certPath, tlsKey: keyPath };
+    const server = await startSignalingServer({ port: 0, ...tls }, { logger: SILENT_LOGGER });
+    context.after(() => server.close());
+    const proxy = await startConnectProxy({ user: "me:a word" });
+    context.after(() => proxy.close());
+    const { port } = new URL(server.url);
+    const signal = ["--signal", `wss://localhost:${port}`];
+    const env = { ...NONE, https_proxy: `http://me:a%20word@${proxy.host}`, NODE_EXTRA_CA_CERTS: certPath };
 
-  const from = plant(context, { "a.txt": "hello" });
-  const sender = startCli(context, ["send", join(from, "a.txt"), "--once", ...signal], env);
-  const [, link = ""] = await sender.said(/^rivulet get (\S+) --signal /m);
-  const to = plant(context);
-  const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal], env).ended;
-  assert.equal(status, 0, stderr);
-  assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
-  assert.equal((await sender.ended).status, 0);
-  const way = { to: `localhost:${port}`, as: "me:a word" };
-  assert.deepEqual(proxy.asked, [way, way]);
-});
+    const from = plant(context, { "a.txt": "hello" });
+    const sender = startCli(context, ["send", join(from, "a.txt"), "--once", ...signal], env);
+    const [, link = ""] = await sender.said(/^rivulet get (\S+) --signal /m);
+    const to = plant(context);
+    const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal], env).ended;
+    assert.equal(status, 0, stderr);
+    assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
+    assert.equal((await sender.ended).status, 0);
+    const way = { to: `localhost:${port}`, as: "me:a word" };
+    assert.deepEqual(proxy.asked, [way, way]);
+  },
+);
 
 fullTest(
   "a share's page is loaded through the proxy too, and no message shows the proxy's password",
   async (context) => {
+    const gone = await startSignalingServer({ port: 0, host: "127.0.0.1" }, { logger: SILENT_LOGGER });
+    await gone.close();
     const origin = await startTestOrigin({
-      files: new Map([["/share.json", new TextEncoder().encode('{"signal":"ws://127.0.0.1:9/"}')]]),
+      files: new Map([["/share.json", Buffer.from(JSON.stringify({ signal: gone.url }))]]),
     });
     context.after(() => origin.close());
     const proxy = await startConnectProxy({ user: "me:right" });
@@ -56,9 +62,9 @@ fullTest(
       startCli(context, ["send", "package.json", "--page", `${origin.url}/`], {
         ...NONE,
         HTTP_PROXY: `http://me:${password}@${proxy.host}`,
-        no_proxy: "127.0.0.1:9",
+        no_proxy: new URL(gone.url).host,
       });
-    await send("right").said(/signaling server ws:\/\/127\.0\.0\.1:9\/ cannot be reached/);
+    await send("right").said(RegExp(`signaling server ${gone.url}/? cannot be reached`));
     const { status, stderr } = await send("wrong").ended;
     assert.equal(status, 1);
     assert.match(stderr, /share\.json returned HTTP 407/);

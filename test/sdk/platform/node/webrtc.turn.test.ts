@@ -126,7 +126,8 @@ async function listener(context: TestContext) {
 test("with relays only nothing is sent to the addresses that the other end names, or to a STUN server", {
   timeout: 30_000,
 }, async (context) => {
-  const [stun, described, trickled] = [
+  const [stun, named, described, trickled] = [
+    await listener(context),
     await listener(context),
     await listener(context),
     await listener(context),
@@ -146,7 +147,7 @@ test("with relays only nothing is sent to the addresses that the other end names
       // The real candidates come last, so that the others are tried.
       if (sdp === undefined) return Promise.all([described.received, trickled.received]).then(() => [signal]);
       const more = { candidate: candidate(trickled, "srflx raddr 0.0.0.0 rport 0"), sdpMid: "0" };
-      const withLine = `${sdp}a=${candidate(described)}\r\na=${candidate({ at: "a-name.local 9" })}\r\n`;
+      const withLine = `${sdp}a=${candidate(described)}\r\na=${candidate({ at: `localhost ${named.port}` })}\r\n`;
       return [
         { ...signal, sdp: withLine },
         { type: "candidate", candidate: more },
@@ -156,7 +157,7 @@ test("with relays only nothing is sent to the addresses that the other end names
   assert.match(received, /^to [ab]$/);
   assert.deepEqual(kindsIn(sent.a), ["relay"]);
   const [, relayed] = / UDP \d+ (\S+ \d+) typ relay/.exec(sent.a.join()) ?? [];
-  assert.deepEqual([...stun.senders], []);
+  assert.deepEqual([...stun.senders, ...named.senders], []);
   for (const { senders } of [described, trickled]) assert.deepEqual([...senders], [relayed]);
 });
 

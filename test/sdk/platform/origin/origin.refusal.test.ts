@@ -50,8 +50,12 @@ test("a server that lets the page read only some of its files is given up for th
 });
 
 test("a network failure is tried again: at the page's own server, at a known one, and offline", async (t) => {
-  const before = Object.getOwnPropertyDescriptor(globalThis, "navigator") ?? { value: undefined };
-  t.after(() => Object.defineProperty(globalThis, "navigator", { configurable: true, ...before }));
+  const before = Object.getOwnPropertyDescriptor(globalThis, "navigator");
+  t.after(() =>
+    before
+      ? Object.defineProperty(globalThis, "navigator", before)
+      : Reflect.deleteProperty(globalThis, "navigator"),
+  );
   const cases: readonly (readonly [url: string, known: string | undefined, onLine: boolean])[] = [
     [`${PAGE}/a.jpg`, undefined, true],
     [`${CDN}/a.jpg`, `${CDN}/a.jpg`, true],

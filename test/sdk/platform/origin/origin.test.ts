@@ -133,25 +133,29 @@ test("it waits as long as the server asks, in seconds or until a date, and gives
     { backoffMs: 100, now: () => Date.parse("2026-01-01T00:00:00Z") },
   ));
 
+/** On a busy machine healthy requests time out too, and are repeated. */
+const IMPATIENT = { stallTimeoutMs: 100, retries: 1000 };
+
 test("a body without a byte for too long counts as a break", () =>
-  withOrigin(
-    async ({ origin, server, url }) => {
-      server.faults.set(PATH, { stallAfterBytes: 65_536, times: 1 });
-      assertBytes(await fetchAll(origin, { url, start: 0, end: 100_000 }), 0, 100_000);
-      assert.ok(server.log.requests().length >= 2);
-    },
-    { stallTimeoutMs: 400 },
-  ));
+  withOrigin(async ({ origin, server, url }) => {
+    server.faults.set(PATH, { stallAfterBytes: 65_536, times: 1 });
+    assertBytes(await fetchAll(origin, { url, start: 0, end: 100_000 }), 0, 100_000);
+    assert.ok(server.log.requests().length >= 2);
+  }, IMPATIENT));
 
 test("a response that does not arrive counts as an interruption", () =>
+  withOrigin(async ({ origin, server, url }) => {
+    server.faults.set(PATH, { silent: true, times: 1 });
+    assertBytes(await fetchAll(origin, { url, start: 0, end: 10 }), 0, 10);
+  }, IMPATIENT));
+
+test("it gives up on a server that never responds", () =>
   withOrigin(
     async ({ origin, server, url }) => {
-      server.faults.set(PATH, { silent: true, times: 1 });
-      assertBytes(await fetchAll(origin, { url, start: 0, end: 10 }), 0, 10);
       server.faults.set(PATH, { silent: true });
       assertFailed(await fetchAll(origin, { url, start: 0, end: 10 }), "origin-failed");
     },
-    { stallTimeoutMs: 400, retries: 1 },
+    { stallTimeoutMs: 10, retries: 1 },
   ));
 
 test("it stops waiting when it is aborted between two tries", () =>

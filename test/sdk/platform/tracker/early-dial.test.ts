@@ -82,24 +82,32 @@ test("an early socket that is closed, or leads to another URL, is not used", TIM
 const SIGNAL = "wss://signal.example";
 
 /** The URLs that `dialEarly` opens in a browser with this `navigator`. */
-function dialled(t: TestContext, browser: object, options: Parameters<typeof dialEarly>[0]) {
+function dialled(browser: object, options: Parameters<typeof dialEarly>[0]) {
   const urls: string[] = [];
   class Socket {
     constructor(readonly url: string) {
       urls.push(url);
     }
   }
-  const { navigator, WebSocket } = globalThis;
-  t.after(() => Object.assign(globalThis, { navigator, WebSocket }));
-  Object.assign(globalThis, { navigator: browser, WebSocket: Socket });
-  const socket = dialEarly(options);
-  assert.equal(socket?.url, urls[0]);
+  const restores: (() => void)[] = [];
+  for (const [name, value] of Object.entries({ navigator: browser, WebSocket: Socket })) {
+    const before = Object.getOwnPropertyDescriptor(globalThis, name);
+    Object.defineProperty(globalThis, name, { configurable: true, value });
+    restores.push(() =>
+      before ? Object.defineProperty(globalThis, name, before) : Reflect.deleteProperty(globalThis, name),
+    );
+  }
+  try {
+    assert.equal(dialEarly(options)?.url, urls[0]);
+  } finally {
+    for (const restore of restores) restore();
+  }
   return urls;
 }
 
-test("the signaling server is dialled before the engine is there, with the page's token", (t) => {
-  assert.deepEqual(dialled(t, {}, { signal: SIGNAL }), [`${SIGNAL}/`]);
-  assert.deepEqual(dialled(t, { connection: { type: "wifi" } }, { signal: SIGNAL, token: "a b" }), [
+test("the signaling server is dialled before the engine is there, with the page's token", () => {
+  assert.deepEqual(dialled({}, { signal: SIGNAL }), [`${SIGNAL}/`]);
+  assert.deepEqual(dialled({ connection: { type: "wifi" } }, { signal: SIGNAL, token: "a b" }), [
     `${SIGNAL}/?token=a+b`,
   ]);
 });
@@ -112,6 +120,6 @@ for (const [why, browser, options] of [
   ["the token comes from a function", {}, { signal: SIGNAL, token: () => "t" }],
   ["the URL is malformed", {}, { signal: "signal" }],
 ] as const)
-  test(`no early socket is opened when ${why}`, (t) => {
-    assert.deepEqual(dialled(t, browser, options), []);
+  test(`no early socket is opened when ${why}`, () => {
+    assert.deepEqual(dialled(browser, options), []);
   });
