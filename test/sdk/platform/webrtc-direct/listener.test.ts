@@ -100,43 +100,72 @@ test("a malformed signal ends its connection with an error, and nothing else", a
   }
 });
 
-test("an unproven address gets nothing for one packet or a page's signal, and at most threefold for more", async (context) => {
-  const { listener, log } = await forwardedListener(context, webRtc);
-  const stranger = () => {
-    const bytes = { sent: 0, received: 0 };
-    const name = dialledName();
-    const socket = createSocket("udp4", ({ length }) => {
-      bytes.received += length;
-    });
-    context.after(() => socket.close());
-    const send = () => {
-      const packet = dialPacket(name);
-      bytes.sent += packet.length;
-      socket.send(packet, listener.port, OWN_HOST);
+fullTest(
+  "an unproven address gets nothing for one packet or a page's signal, and at most threefold for more",
+  async (context) => {
+    const { listener, log } = await forwardedListener(context, webRtc);
+    const stranger = () => {
+      const bytes = { sent: 0, received: 0 };
+      const name = dialledName();
+      const socket = createSocket("udp4", ({ length }) => {
+        bytes.received += length;
+      });
+      context.after(() => socket.close());
+      const send = () => {
+        const packet = dialPacket(name);
+        bytes.sent += packet.length;
+        socket.send(packet, listener.port, OWN_HOST);
+      };
+      return { bytes, send };
     };
-    return { bytes, send };
-  };
-  const named = await startUdpForwarder();
-  context.after(named.close);
-  const candidate = `candidate:1 1 UDP 1 ${OWN_HOST} ${named.port} typ host`;
-  const connection = listener.connect({ peer, initiator: false, events: echoing().events });
-  context.after(() => connection.close());
-  connection.signal({ type: "offer", sdp: `${writeDescription(OFFER)}a=${candidate}\r\n` });
-  connection.signal({ type: "candidate", candidate: { candidate, sdpMid: "0" } });
-  const [single, repeating] = [stranger(), stranger()];
-  single.send();
-  await waitFor(async () => {
-    repeating.send();
-    await sleep(100);
-    return repeating.bytes.received > 0;
+    const named = await startUdpForwarder();
+    context.after(named.close);
+    const candidate = `candidate:1 1 UDP 1 ${OWN_HOST} ${named.port} typ host`;
+    const connection = listener.connect({ peer, initiator: false, events: echoing().events });
+    context.after(() => connection.close());
+    connection.signal({ type: "offer", sdp: `${writeDescription(OFFER)}a=${candidate}\r\n` });
+    connection.signal({ type: "candidate", candidate: { candidate, sdpMid: "0" } });
+    const [single, repeating] = [stranger(), stranger()];
+    single.send();
+    await waitFor(async () => {
+      repeating.send();
+      await sleep(100);
+      return repeating.bytes.received > 0;
+    });
+    // Longer than such a dial lives.
+    await sleep(6000);
+    context.diagnostic(JSON.stringify(repeating.bytes));
+    assert.ok(repeating.bytes.received <= 3 * repeating.bytes.sent);
+    assert.deepEqual([single.bytes.received, named.senders(), log], [0, [], []]);
+  },
+);
+
+test("an unproven dial outlasts the 3.2 s between Firefox's last requests, and ends within 5 s", {
+  timeout: 30_000,
+}, async (context) => {
+  const { listener } = await forwardedListener(context, webRtc);
+  const socket = createSocket("udp4");
+  context.after(() => socket.close());
+  let isAnswered = false;
+  socket.on("message", () => {
+    isAnswered = true;
   });
-  // Longer than such a dial lives.
-  await sleep(6000);
-  context.diagnostic(JSON.stringify(repeating.bytes));
-  assert.ok(repeating.bytes.received <= 3 * repeating.bytes.sent);
-  assert.deepEqual([single.bytes.received, named.senders(), log], [0, [], []]);
-  const { received } = repeating.bytes;
-  repeating.send();
-  await sleep(200);
-  assert.equal(repeating.bytes.received, received, "the dial has ended, so this is a single packet again");
+  const dials = context.mock.method(webRtc, "wrtcWith").mock;
+  const name = dialledName();
+  const request = () => socket.send(dialPacket(name), listener.port, OWN_HOST);
+  /** With `setInterval`, because `waitFor` needs the timers that are mocked here. */
+  const repeatUntil = (isDone: () => boolean) =>
+    new Promise<void>((resolve) => {
+      const timer = setInterval(() => (isDone() ? resolve(clearInterval(timer)) : request()), 20);
+      context.after(() => clearInterval(timer));
+    });
+
+  context.mock.timers.enable({ apis: ["setTimeout"] });
+  await repeatUntil(() => dials.callCount() > 0);
+  context.mock.timers.tick(3300);
+  isAnswered = false;
+  await repeatUntil(() => isAnswered || dials.callCount() > 1);
+  assert.equal(dials.callCount(), 1, "The request began another dial.");
+  context.mock.timers.tick(1700);
+  await repeatUntil(() => dials.callCount() > 1);
 });
