@@ -120,15 +120,6 @@ export function broadcast(t: TestContext, name: keyof typeof LIVE): Promise<stri
   return spawnAll(t, LIVE[name]);
 }
 
-/** 1 Mbit/s in which no piece repeats, as `a.mpd` and `master.m3u8`: a video of 80 s, or a live stream. */
-export function packageNoise(t: TestContext, isLive: boolean): Promise<string> {
-  const encoding = "-c:v libx264 -preset ultrafast -b:v 1M -maxrate 1M -bufsize 1M -g 50 -sc_threshold 0";
-  const output = `-vf scale=192:108,noise=alls=100:allf=t ${encoding} ${DASH} -use_timeline 0 -hls_playlist 1`;
-  return isLive
-    ? spawnAll(t, [liveFfmpeg(`${output} -window_size 15 a.mpd`)])
-    : runAll(t, [ffmpeg(9, `${output} a.mpd`)]);
-}
-
 /** A small live stream without audio or a timeline, as `index.mpd`. `options`: further ones of ffmpeg's DASH muxer. */
 export async function broadcastNoise(t: TestContext, options = ""): Promise<string> {
   const input = "-re -f lavfi -i color=gray:s=128x72:r=5:d=600,noise=alls=60:allf=t";

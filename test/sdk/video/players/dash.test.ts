@@ -181,6 +181,32 @@ test("a segment is due when playback reaches its start, as far as its own kind i
   assert.equal(due({ startTime: 16 }), 0, "no element");
 });
 
+/** The buffer facts of a segment of 2 s, for a player with the representations `low` and `top`. */
+function bufferFacts(id: string, liveLatency?: number) {
+  const { player, source, loader } = attached();
+  Object.assign(player, {
+    media: mediaAt(10),
+    getSettings: () => ({ streaming: { buffer: { bufferTimeDefault: 18, bufferTimeAtTopQuality: 25 } } }),
+    getRepresentationsByType: () => [{ id: "low" }, { id: "top" }],
+    isDynamic: () => liveLatency !== undefined,
+    getCurrentLiveLatency: () => liveLatency,
+    getDvrWindow: () => ({ size: 40 }),
+  });
+  const { request, response } = new Attempt(URL, {}, fragmentOf({ duration: 2, representation: { id } }));
+  loader.load(request, response);
+  const { durationMs, targetMs, windowMs } = source.last.init.playback ?? assert.fail();
+  return { durationMs, targetMs, windowMs };
+}
+
+test("a segment has its duration and the player's buffer target, which is another at the top quality", () => {
+  assert.deepEqual(bufferFacts("low"), { durationMs: 2000, targetMs: 18_000, windowMs: undefined });
+  assert.equal(bufferFacts("top").targetMs, 25_000);
+});
+
+test("a live target is the latency less one segment", () => {
+  assert.deepEqual(bufferFacts("top", 10), { durationMs: 2000, targetMs: 8000, windowMs: 40_000 });
+});
+
 test("a segment names the player's current source, and what dash.js does not know yet is left out", () => {
   const { player, source, loader } = attached();
   const playback = (getSource: () => unknown, isDynamic: () => boolean) => {

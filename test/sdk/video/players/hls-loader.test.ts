@@ -26,7 +26,7 @@ function contextOf(more: Partial<FragmentLoaderContext> = {}): FragmentLoaderCon
   return { url: "/segment-00.m4s", responseType: "arraybuffer", ...more } as FragmentLoaderContext;
 }
 
-function configOf(more: Partial<LoaderConfiguration> = {}, firstByteMs = 1000, wholeMs = 2000) {
+function configOf(more: Partial<LoaderConfiguration> = {}, firstByteMs = 60_000, wholeMs = 60_000) {
   const loadPolicy = {
     maxTimeToFirstByteMs: firstByteMs,
     maxLoadTimeMs: wholeMs,
@@ -168,7 +168,7 @@ describe("hls.js", () => {
         signal = init?.signal;
         return new Response(new ReadableStream({ pull: () => new Promise(() => {}) }));
       },
-      { config: configOf({}, 20, 5000) },
+      { config: configOf({}, 20, 600_000) },
     );
     assert.equal((await ended).kind, "timeout");
     assert.equal(signal?.aborted, true);
@@ -176,7 +176,7 @@ describe("hls.js", () => {
   });
 
   test("a segment that starts but does not end in time is a timeout", async () => {
-    const { ended } = load(async () => respond(new Promise(() => {})), { config: configOf({}, 1000, 40) });
+    const { ended } = load(async () => respond(new Promise(() => {})), { config: configOf({}, 600_000, 40) });
     assert.equal((await ended).kind, "timeout");
   });
 

@@ -195,6 +195,20 @@ describe("hls.js", () => {
     assert.ok(new Loader({}) instanceof PagesLoader);
   });
 
+  test("a segment has its duration and the player's buffer target, also in hls.js 1.5", () => {
+    const source = new FakeSource();
+    const player = new (freshHls())({ ...rivuletHls(source), maxBufferLength: 20, maxMaxBufferLength: 12 });
+    const frag = { type: "main", level: 0, sn: 0, start: 6, duration: 4, byteRange: [] };
+    const details = { live: false, startSN: 0, fragments: [frag] };
+    const facts = (more: object) => {
+      Object.assign(player, { levels: [{ details }], media: mediaAt(0, [0, 6]), ...more });
+      const { durationMs, targetMs } = player.request(frag, source);
+      return [durationMs, targetMs];
+    };
+    assert.deepEqual(facts({}), [4000, 12_000]);
+    assert.deepEqual(facts({ maxBufferLength: 25 }), [4000, 25_000]);
+  });
+
   test("a live target is the buffer at the playlist's last change", () => {
     const source = new FakeSource();
     const player = new (freshHls())(rivuletHls(source));

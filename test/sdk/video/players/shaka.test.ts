@@ -259,6 +259,45 @@ test("a segment is due when playback reaches its start, as far as its own kind i
   assert.equal(due(segmentAt(16)), 0, "no element");
 });
 
+/** The buffer facts of the segment from 12 to 14 s, at a position of 10 s. The index has three more of that length. */
+function bufferFacts(bufferingGoal: number, isLive: boolean) {
+  const { player, source } = attached();
+  const references = [12, 14, 16, 18].map((start) => ({
+    getStartTime: () => start,
+    getEndTime: () => start + 2,
+    isPartial: () => false,
+    getUris: () => [URI],
+    getStartByte: () => 0,
+    getEndByte: () => null,
+  }));
+  const segmentIndex = {
+    find: (time: number) => Math.floor((time - 12) / 2),
+    get: (at: number) => references[at] ?? null,
+  };
+  Object.assign(player, {
+    media: mediaAt(10),
+    getConfiguration: () => ({ streaming: { bufferingGoal } }),
+    getAssetUri: () => "https://cdn.example/a.mpd",
+    getManifestType: () => "DASH",
+    isLive: () => isLive,
+    seekRange: () => ({ start: 0, end: 18 }),
+  });
+  player.request([URI], {
+    context: { segment: references[0] ?? assert.fail(), stream: { type: "video", segmentIndex } },
+  });
+  const { durationMs, targetMs, windowMs } = source.last.init.playback ?? assert.fail();
+  return { durationMs, targetMs, windowMs };
+}
+
+test("a segment has its duration and the player's buffer target", () => {
+  assert.deepEqual(bufferFacts(20, false), { durationMs: 2000, targetMs: 20_000, windowMs: undefined });
+});
+
+test("a live target ends half a segment after the start of the newest, or at the player's goal", () => {
+  assert.deepEqual(bufferFacts(20, true), { durationMs: 2000, targetMs: 9000, windowMs: 14_000 });
+  assert.equal(bufferFacts(4, true).targetMs, 4000);
+});
+
 test("Shaka loads what only the origin can serve, judged by the request after all filters", async () => {
   const { library, player, source } = attached();
   const late: ShakaRequestFilter = (_type, { headers }) => {

@@ -109,6 +109,13 @@ test("a segment names its group and the next segments of its playlist", (t) => {
   ]);
 });
 
+test("a segment has its duration and the player's buffer target", (t) => {
+  const { source, request } = playerOf(t, { playlist: { endList: true } });
+  request({});
+  const { durationMs, targetMs, windowMs } = source.last.init.playback ?? assert.fail();
+  assert.deepEqual([durationMs, targetMs, windowMs], [4000, 30_000, undefined]);
+});
+
 test("a live target is the buffer at the playlist's last change", (t) => {
   t.mock.method(Date, "now", () => 51_500);
   const playlist = { segments: [{ resolvedUri: "0.ts" }, { resolvedUri: URI }], lastRequest: 50_000 };
