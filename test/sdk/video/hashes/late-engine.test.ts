@@ -5,10 +5,11 @@ import { Account } from "#sdk/client/stats/account.ts";
 import { createIdentity, webCryptoSha256 } from "#sdk/platform/crypto.ts";
 import { bytesOf } from "../../../support/client/sample.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
+import { isFull } from "../../../support/full.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 const FILM = "/film/index.m3u8";
-const COUNT = 100;
+const COUNT = isFull ? 100 : 12;
 
 for (const hashes of ["the page's manifest", "a manifest beside the playlist", "the manifest service"])
   test(`an engine that starts late seeds earlier segments by ${hashes}, and counts them once`, async (t) => {
@@ -34,7 +35,9 @@ for (const hashes of ["the page's manifest", "a manifest beside the playlist", "
     const details: KeptDetails = { isCounted: true, playback: { dueInMs: 0, playlist: origin.url + FILM } };
     for (const { path, bytes } of segments) await rivulet.keep(path, bytes.slice(), details);
 
-    await waitFor(() => bob.rivulet.stats.peers.length > 0 && (!hasService || queries.includes("seg-99")));
+    await waitFor(
+      () => bob.rivulet.stats.peers.length > 0 && (!hasService || queries.includes(`seg-${COUNT - 1}`)),
+    );
     await bob.play(FILM, [...segments.slice(1, 3), ...segments.slice(-2)]);
     assert.equal(bob.rivulet.stats.peerBytes, 4 * SEGMENT_BYTES);
     assert.deepEqual([rivulet.stats.peer, rivulet.stats.originBytes], [identity.peer, COUNT * SEGMENT_BYTES]);

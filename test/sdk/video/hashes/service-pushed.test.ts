@@ -11,7 +11,7 @@ import {
   type TestSegment,
   tracker,
 } from "#test/support/client/stream-site.ts";
-import { fullTest } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { mediaPlaylist } from "#test/support/signaling/manifest-stage.ts";
 import { httpUrl } from "#test/support/signaling/running-server.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -103,7 +103,7 @@ async function event(t: TestContext, { isPinned = false, kind = "segments" as Ki
   return { ann, bob, one, lead, cost, socket, segments, playlistUrl: site.origin.url + EVENT };
 }
 
-for (const isPinned of [false, true])
+for (const isPinned of casesOf([true, false]))
   test(`a live viewer shares by pushed lists, without a request${isPinned ? ", with manifestKey" : ""}`, async (t) => {
     const { bob, one, lead, cost, socket } = await event(t, { isPinned });
     socket.edit = (message) => ({ ...message, ...IN_A_CROWD });
@@ -115,7 +115,7 @@ for (const isPinned of [false, true])
     assert.deepEqual(bob.of("problem"), []);
   });
 
-for (const kind of ["LL-HLS parts", "byte ranges"] as const)
+for (const kind of casesOf(["LL-HLS parts", "byte ranges"] as const))
   test(`${kind} are shared by pushed lists too, which a viewer in a crowd waits for`, async (t) => {
     const { bob, one, lead, cost, socket } = await event(t, { kind });
     socket.edit = (message) => ({ ...message, ...IN_A_CROWD });

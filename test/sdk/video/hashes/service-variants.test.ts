@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import { bytesIn } from "#test/support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES, tracker } from "#test/support/client/stream-site.ts";
-import { casesOf } from "#test/support/full.ts";
+import { seedsOf } from "#test/support/seeds.ts";
 import { serve } from "#test/support/signaling/manifest-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
@@ -67,7 +67,7 @@ async function openVaryingSite(t: TestContext, { versionOf, etag = "of the bytes
 
 const TRAITS = ["cookie", "x-region", "accept", "token"] as const;
 
-for (const seed of casesOf(Array.from({ length: 60 }, (_, n) => n + 1)))
+for (const seed of seedsOf())
   test(`each viewer gets the bytes that the origin has for that viewer, seed ${seed}`, async (t) => {
     const random = seededRandom(seed);
     const pick = <Item>(items: readonly Item[]) => items[random.below(items.length)] as Item;
@@ -82,6 +82,7 @@ for (const seed of casesOf(Array.from({ length: 60 }, (_, n) => n + 1)))
     ]);
     const isAlike = (traits: Traits) => selecting.map((name) => traits[name] === "member").join();
     const site = await openVaryingSite(t, { versionOf: isAlike, etag, headers });
+    const isSameForAll = selecting.length === 0 && Object.keys(headers).length === 0;
     const viewers: ReturnType<typeof site.viewer>[] = [];
     for (let n = 0; n < 4; n++) {
       const traits = Object.fromEntries(TRAITS.map((name) => [name, pick(["member", "guest", `guest${n}`])]));
@@ -93,13 +94,14 @@ for (const seed of casesOf(Array.from({ length: 60 }, (_, n) => n + 1)))
       const hasStayed = (other: typeof viewer) => other !== viewer && other.of("problem").length === 0;
       if (viewers.some(hasStayed))
         await waitFor(() => viewer.rivulet.stats.peers.length > 0 || viewer.of("problem").length > 0);
-      await viewer.play(viewer.playlist, segments.slice(1), 2000);
+      // Where peers may have nothing for it, a viewer waits for them only briefly.
+      await viewer.play(viewer.playlist, segments.slice(1), isSameForAll ? 60_000 : 2000);
     }
     const peerBytes = viewers.reduce((sum, { rivulet }) => sum + rivulet.stats.peerBytes, 0);
     t.diagnostic(
       `by ${selecting.join("+") || "nothing"}, ETag ${etag}, ${JSON.stringify(headers)}: ${peerBytes} bytes from peers`,
     );
-    if (selecting.length === 0 && Object.keys(headers).length === 0) assert.ok(peerBytes > 0);
+    if (isSameForAll) assert.ok(peerBytes > 0);
   });
 
 test("a member does not get the guests' version, leaves the stream to the origin, and is told why", async (t) => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
+import { casesOf } from "../../../support/full.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 const [ONE, TWO] = ["/films/1/index.m3u8", "/films/2/index.m3u8"];
@@ -23,7 +24,7 @@ async function openTwoTitles(t: TestContext, source: (typeof SOURCES)[number]) {
   return { ...site, one, two, alice, viewer };
 }
 
-for (const source of SOURCES) {
+for (const source of casesOf(SOURCES, 2)) {
   test(`a stopped title is not served while another one is, with hashes from ${source}`, async (t) => {
     const { one, two, alice, viewer } = await openTwoTitles(t, source);
     const bob = viewer();
