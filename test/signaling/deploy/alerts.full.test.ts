@@ -24,12 +24,17 @@ const UNHURRIED = {
 };
 const content = contentNo(1);
 
+/** The event loop's lag depends on the machine's load. */
+function withoutLag(metrics: string): string {
+  return metrics.replace(/^nodejs_eventloop_lag.*\n/gm, "");
+}
+
 /** What a server answers to Prometheus while each minute `pass` happens to it. */
 async function watched(server: SignalingServer, pass: () => Promise<void>): Promise<string[]> {
   const minutes: string[] = [];
   for (let minute = 0; minute < MINUTES; minute++) {
     await pass();
-    minutes.push(await (await fetch(httpUrl(server, "/metrics"))).text());
+    minutes.push(withoutLag(await (await fetch(httpUrl(server, "/metrics"))).text()));
   }
   return minutes;
 }
@@ -107,7 +112,7 @@ async function counted(pass: (counts: Counts) => void, known: Partial<ServerStat
   const minutes: string[] = [];
   for (let minute = 0; minute < MINUTES; minute++) {
     pass(counts);
-    minutes.push(await metrics.text());
+    minutes.push(withoutLag(await metrics.text()));
   }
   return minutes;
 }
@@ -141,8 +146,7 @@ test("a processor at its end is noticed", async () => {
   for (let minute = 0; minute < 8; minute++) {
     // The first turn of the event loop after an answer to Prometheus is not measured.
     for (const _ of ["first", "measured"]) {
-      const until = performance.now() + 300;
-      while (performance.now() < until);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
     minutes.push(await metrics.text());

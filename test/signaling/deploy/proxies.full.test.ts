@@ -11,7 +11,7 @@ import { startHaproxy } from "../../support/signaling/haproxy-proxy.ts";
 import { identity } from "../../support/signaling/identities.ts";
 import { startNginx } from "../../support/signaling/nginx-proxy.ts";
 import type { ProxyProcess } from "../../support/signaling/proxy-process.ts";
-import { runningServer } from "../../support/signaling/running-server.ts";
+import { runningServer, STOPPED_CLOCK } from "../../support/signaling/running-server.ts";
 import { TestClient } from "../../support/signaling/test-client.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -201,7 +201,7 @@ for (const { name, start, trustProxy } of EXAMPLES) {
     });
 
     test("while one of two servers is stopping, every visitor is let in by the other", async (t) => {
-      const stopping = await runningServer(t, { trustProxy });
+      const stopping = await runningServer(t, { trustProxy }, STOPPED_CLOCK);
       const staying = await runningServer(t, { trustProxy });
       const proxy = await start([stopping.port, staying.port]);
       t.after(() => proxy.stop());
