@@ -165,35 +165,38 @@ fullTest("--help and --version print and exit with 0", async (t) => {
   assert.match(version.output.stdout, /^\d+\.\d+\.\d+\n$/);
 });
 
-test("SIGHUP reloads the origin credentials, and a mistake keeps the last ones without logging a secret", async (t) => {
-  const seen: unknown[] = [];
-  const origin = await serve(t, ({ headers }, response) => response.end(`${seen.push(headers["x-key"])}`));
-  const saved = (value: string) => `{ "${origin}": {\n"X-Key": ${value} } }`;
-  const path = join(plant(t, { "login.json": saved('"hidden-1"') }), "login.json");
-  const run = rivuletSignal(
-    t,
-    ...["--port", "0", "--origins", origin, "--manifest-allow-private", "--manifest-store-bytes", "0"],
-    ...["--token-secret", TOKEN_SECRET, "--manifest-require-token", "--manifest-credentials-file", path],
-  );
-  const url = (await listening(run)).replace("ws:", "http:");
-  const headers = { authorization: `Bearer ${await signedToken({})}` };
-  // The first changes nothing, so only the signal can cause its load.
-  for (const [index, [value, logged, sent]] of (
-    [
-      [undefined, /were loaded/, "hidden-1"],
-      ['"hidden-2"', /were loaded/, "hidden-2"],
-      ["hidden-3", /is not JSON in line 2/, "hidden-2"],
-    ] as const
-  ).entries()) {
-    await waitFor(() => run.output.stderr.includes("were loaded"));
-    const from = run.output.stderr.length;
-    if (value) writeFileSync(path, saved(value));
-    run.child.kill("SIGHUP");
-    await waitFor(() => logged.test(run.output.stderr.slice(from)));
-    await (await fetch(`${url}/manifest?url=${origin}/${index}.bin`, { headers })).text();
-    await waitFor(() => seen.length > index);
-    assert.equal(seen[index], sent);
-  }
-  assert.match(await (await fetch(`${url}/metrics`)).text(), /^rivulet_credentials_file_valid 0$/m);
-  assert.doesNotMatch(run.output.stderr, /hidden/);
-});
+fullTest(
+  "SIGHUP reloads the origin credentials, and a mistake keeps the last ones without logging a secret",
+  async (t) => {
+    const seen: unknown[] = [];
+    const origin = await serve(t, ({ headers }, response) => response.end(`${seen.push(headers["x-key"])}`));
+    const saved = (value: string) => `{ "${origin}": {\n"X-Key": ${value} } }`;
+    const path = join(plant(t, { "login.json": saved('"hidden-1"') }), "login.json");
+    const run = rivuletSignal(
+      t,
+      ...["--port", "0", "--origins", origin, "--manifest-allow-private", "--manifest-store-bytes", "0"],
+      ...["--token-secret", TOKEN_SECRET, "--manifest-require-token", "--manifest-credentials-file", path],
+    );
+    const url = (await listening(run)).replace("ws:", "http:");
+    const headers = { authorization: `Bearer ${await signedToken({})}` };
+    // The first changes nothing, so only the signal can cause its load.
+    for (const [index, [value, logged, sent]] of (
+      [
+        [undefined, /were loaded/, "hidden-1"],
+        ['"hidden-2"', /were loaded/, "hidden-2"],
+        ["hidden-3", /is not JSON in line 2/, "hidden-2"],
+      ] as const
+    ).entries()) {
+      await waitFor(() => run.output.stderr.includes("were loaded"));
+      const from = run.output.stderr.length;
+      if (value) writeFileSync(path, saved(value));
+      run.child.kill("SIGHUP");
+      await waitFor(() => logged.test(run.output.stderr.slice(from)));
+      await (await fetch(`${url}/manifest?url=${origin}/${index}.bin`, { headers })).text();
+      await waitFor(() => seen.length > index);
+      assert.equal(seen[index], sent);
+    }
+    assert.match(await (await fetch(`${url}/metrics`)).text(), /^rivulet_credentials_file_valid 0$/m);
+    assert.doesNotMatch(run.output.stderr, /hidden/);
+  },
+);

@@ -146,7 +146,7 @@ for (const [isMapped, isSigned] of casesOf([
   [true, true],
   [true, false],
 ] as const))
-  for (const seed of seedsOf())
+  for (const seed of seedsOf({ full: 3 }))
     test(`viewers get the right lists beside a faulty client with many addresses: ${isMapped ? "mapped" : "downloaded"}, ${isSigned ? "signed" : "plain"}, seed ${seed}`, async (t) => {
       assert.deepEqual(await play(t, { isMapped, isSigned, seed }), RIGHT_LISTS);
     });
