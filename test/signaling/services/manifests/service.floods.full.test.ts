@@ -5,7 +5,6 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { httpUrl, runningServer } from "#test/support/signaling/running-server.ts";
-import { stopServiceClock } from "#test/support/signaling/service-clock.ts";
 import { TestClient } from "#test/support/signaling/test-client.ts";
 import { cdn, vod } from "#test/support/signaling/title-stage.ts";
 
@@ -24,7 +23,6 @@ test("floods of unknown URLs, titles, segments and viewer ids from many addresse
 
 test("100 viewers behind one address get sockets for their lists besides their WebSockets", async (t) => {
   const origin = await cdn(t, ({ pathname }) => (pathname === "/i.m3u8" ? vod(4) : pathname));
-  stopServiceClock(t);
   const server = await runningServer(t, {
     origins: [origin.url],
     manifestAllowPrivate: true,
