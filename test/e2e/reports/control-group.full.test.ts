@@ -79,7 +79,10 @@ test("the verdict compares the LCP of a visit with peers and of a control visit,
     until: ({ totals }) => totals.lcpMs?.count === 2,
   });
   const lcp = verdict.metrics.find(({ name }) => name === "lcp") ?? assert.fail(verdict.sentence);
-  assert.deepEqual([lcp.control, lcp.treatment].map(Math.round), [controlMs, treatmentMs].map(Math.round));
+  assert.deepEqual(
+    [lcp.control ?? 0, lcp.treatment ?? 0].map(Math.round),
+    [controlMs, treatmentMs].map(Math.round),
+  );
   assert.equal(totals.peerBytes, HERO.length);
   assert.deepEqual([...new Set(control.scripts)], ["rivulet.js", "rivulet-waiting-reports.js"]);
 });
