@@ -6,10 +6,9 @@ import { decodeFrame, encodeFrame, type Frame } from "#sdk/protocol/frame.ts";
 import { MAX_FRAME_BYTES } from "#sdk/protocol/limits.ts";
 import { fc } from "#test/support/fast-check.ts";
 import { isFull } from "#test/support/full.ts";
+import { SEED } from "#test/support/seeds.ts";
 import { frameVectors } from "../../vectors/frames.ts";
 
-/** RIVULET_SEED=… repeats a run; fast-check prints the seed and the smallest input when one fails. */
-const seed = Number(process.env.RIVULET_SEED ?? Math.floor(Math.random() * 2 ** 31));
 /** Bytes of an open frame's body before its bitfield: content id, live, first piece, piece count. */
 const OPEN_HEAD = 32 + 1 + 4 + 4;
 const vectors = frameVectors().map(({ bytes }) => bytes);
@@ -66,7 +65,7 @@ function fuzz(inputs: fc.Arbitrary<Uint8Array>, numRuns: number): number {
     fc.property(inputs, (bytes) => {
       if (checkDecoding(bytes)) accepted++;
     }),
-    { numRuns, seed },
+    { numRuns },
   );
   return accepted;
 }
@@ -86,16 +85,16 @@ function join(head: Uint8Array, body: Uint8Array): Uint8Array {
   return bytes;
 }
 
-test(`random bytes are read or refused, ${runs(30_000)} of them (RIVULET_SEED=${seed})`, () => {
+test(`random bytes are read or refused, ${runs(30_000)} of them (seed ${SEED})`, () => {
   fuzz(fc.uint8Array({ maxLength: 100 }), runs(30_000));
 });
 
-test(`a valid header with a random body is read or refused, ${runs(50_000)} of them (RIVULET_SEED=${seed})`, () => {
+test(`a valid header with a random body is read or refused, ${runs(50_000)} of them (seed ${SEED})`, () => {
   const inputs = fc.tuple(header, fc.uint8Array({ maxLength: 64 })).map(([head, body]) => join(head, body));
   assert.ok(fuzz(inputs, runs(50_000)) > runs(1000));
 });
 
-test(`damaged frames are read or refused, ${runs(40_000)} of them (RIVULET_SEED=${seed})`, () => {
+test(`damaged frames are read or refused, ${runs(40_000)} of them (seed ${SEED})`, () => {
   const edit = fc.record({ at: fc.nat(), value: fc.integer({ min: 0, max: 255 }), cut: fc.nat(20) });
   const inputs = fc
     .record({ original: fc.constantFrom(...vectors), edits: fc.array(edit, { minLength: 1, maxLength: 4 }) })
@@ -111,7 +110,7 @@ test(`damaged frames are read or refused, ${runs(40_000)} of them (RIVULET_SEED=
   assert.ok(fuzz(inputs, runs(40_000)) > runs(1000));
 });
 
-test(`frames about as long as their limits are read or refused, 2,000 of them (RIVULET_SEED=${seed})`, () => {
+test(`frames about as long as their limits are read or refused, 2,000 of them (seed ${SEED})`, () => {
   const length = fc.oneof(
     ...[4 * 1024, 8 * 256, OPEN_HEAD + 65_536, 8 + 65_536, MAX_FRAME_BYTES - 8].map((limit) =>
       fc.integer({ min: limit - 9, max: limit + 9 }),

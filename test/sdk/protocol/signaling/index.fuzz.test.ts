@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { decodeClientMessage, decodeServerMessage, RivuletError } from "#sdk/protocol/signaling/index.ts";
 import { fc } from "#test/support/fast-check.ts";
 import { isFull } from "#test/support/full.ts";
+import { SEED } from "#test/support/seeds.ts";
 import { hostileText } from "#test/support/signaling/hostile.ts";
 
 const RUNS = isFull ? 120_000 : 3000;
@@ -24,16 +25,14 @@ for (const [name, decode] of [
   ["a peer's", decodeClientMessage],
   ["a server's", decodeServerMessage],
 ] as const) {
-  test(`${RUNS} hostile strings decoded as ${name} message throw only the protocol's own errors`, (t) => {
-    const seed = Number(process.env.RIVULET_FUZZ_SEED ?? Math.floor(Math.random() * 2 ** 31));
-    t.diagnostic(`seed ${seed} (RIVULET_FUZZ_SEED=${seed} repeats it)`);
+  test(`${RUNS} hostile strings decoded as ${name} message throw only the protocol's own errors (seed ${SEED})`, () => {
     const seen = new Set<string>();
     // A small limit, so that texts over it are not the slow part.
     const property = fc.property(
       hostileText(),
       (text) => void seen.add(outcome((it) => decode(it, 4096), text)),
     );
-    fc.assert(property, { numRuns: RUNS, seed });
+    fc.assert(property, { numRuns: RUNS });
     assert.deepEqual([...seen].sort(), OUTCOMES, "the texts did not reach every outcome");
     assert.equal(Object.hasOwn(Object.prototype, "polluted"), false);
   });
