@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { PIECE_BYTES } from "../../support/client/sample.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 test("a signal that has aborted rejects with its reason, and sends no request", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   await rivulet.ready;
   const reason = new Error("not wanted");
@@ -15,7 +17,7 @@ test("a signal that has aborted rejects with its reason, and sends no request", 
 });
 
 test("an abort while it starts, or right after the call, rejects with the reason", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const reason = new Error("enough");
   origin.faults.set("/video.bin", { silent: true });
   const { rivulet } = visit();
@@ -31,7 +33,7 @@ test("an abort while it starts, or right after the call, rejects with the reason
 });
 
 test("an abort amid the body errors it with the reason, and stops the origin", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.faults.set("/video.bin", { stallAfterBytes: PIECE_BYTES + 10 });
   const { rivulet } = visit();
   const abort = new AbortController();
@@ -43,11 +45,11 @@ test("an abort amid the body errors it with the reason, and stops the origin", a
   abort.abort(reason);
   await assert.rejects(reading, reason);
   await assert.rejects(reader.read(), reason);
-  while (!origin.log.requests("/video.bin").every(({ closed }) => closed)) await settled();
+  await waitFor(() => origin.log.requests("/video.bin").every(({ closed }) => closed));
 });
 
 test("an abort after the last byte changes nothing", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   const abort = new AbortController();
   const body = await bytesIn(await rivulet.fetch("/video.bin", { signal: abort.signal }));
@@ -57,11 +59,11 @@ test("an abort after the last byte changes nothing", async (t) => {
 });
 
 test("cancelling the body stops the origin, and the next fetch works", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.faults.set("/video.bin", { stallAfterBytes: PIECE_BYTES + 10, times: 1 });
   const { rivulet } = visit();
   const response = await rivulet.fetch("/video.bin");
   await response.body?.cancel();
-  while (!origin.log.requests("/video.bin").every(({ closed }) => closed)) await settled();
+  await waitFor(() => origin.log.requests("/video.bin").every(({ closed }) => closed));
   assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
 });

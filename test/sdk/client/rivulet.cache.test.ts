@@ -7,12 +7,13 @@ import type { PieceStore } from "#sdk/engine/ports.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { openStore } from "#sdk/platform/store/open.ts";
 import { bytesOf, PIECE_BYTES, resourceOf, sha256 } from "../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 /** What a store that outlives its page promises the next visit. */
 async function site(t: TestContext, store: PieceStore = new MemoryStore({ quotaBytes: 64 * MIB })) {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const kept = storeWith({ close: async () => undefined }, store);
   return {
     origin,
@@ -64,7 +65,7 @@ test("a stored piece that is damaged is dropped, fetched again and stored right,
 });
 
 test("where storage is forbidden the page gets its bytes all the same, and one problem says why", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   // Node has no IndexedDB, as a browser that forbids it has none; test/browser has the other ways to forbid it.
   const store: Environment["store"] = (options, onProblem) =>
     openStore({ ...options, kind: options.store, onProblem });

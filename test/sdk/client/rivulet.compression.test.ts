@@ -4,18 +4,20 @@ import { gzipSync } from "node:zlib";
 import { MIB } from "#sdk/base/bytes.ts";
 import type { CallerInit } from "#sdk/client/http.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
-import { bytesIn, openSite } from "../../support/client/site.ts";
-import { compressibleBytes } from "../../support/compressible.ts";
-import { casesOf, fullTest } from "../../support/full.ts";
+import { bytesOf, PIECE_BYTES } from "../../support/client/sample.ts";
+import { bytesIn } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
+import { casesOf } from "../../support/full.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const PATH = "/model.json";
-const FILE = compressibleBytes(MIB);
+/** Gzip shrinks it to a third, and is quick with runs of zeros. */
+const FILE = bytesOf(MIB).map((byte, at) => (at % 1024 < 320 ? byte : 0));
 const GZIPPED_BYTES = gzipSync(FILE, { level: 9 }).byteLength;
 const PATIENT = { options: { patienceMs: 60_000 } };
 
 async function compressingSite(t: TestContext) {
-  const site = await openSite(t, { "model.json": FILE }, { compress: true });
+  const site = await openVirtualSite(t, { "model.json": FILE }, { compress: true });
   const { log } = site.origin;
   const requests = () => log.requests(PATH).map(({ method, range }) => range ?? method);
   const sentBytes = () => log.requests(PATH).reduce((sum, { bytes }) => sum + bytes, 0);
@@ -44,11 +46,10 @@ test("a peer uploads little more than the gzipped file, and the origin is only a
   assert.deepEqual(await waitFor(requests, { until: ({ length }) => length > 0 }), ["HEAD"]);
 });
 
-fullTest("a browser without CompressionStream exchanges plain chunks", async (t) => {
+test("a browser without CompressionStream exchanges plain chunks", async (t) => {
   const { visit, holder } = await compressingSite(t);
   const seeder = await holder("0-");
-  const { CompressionStream } = globalThis;
-  t.after(() => Object.assign(globalThis, { CompressionStream }));
+  // The end of virtual time restores it.
   Object.assign(globalThis, { CompressionStream: undefined });
   await assertLoads(visit(PATIENT).rivulet);
   assert.ok(seeder.stats.uploadedBytes >= MIB);
@@ -74,7 +75,7 @@ test("a compressed file with a stored middle is requested once, and whole", asyn
   // The middle is long enough for a plain response to be cancelled there.
   const text = Buffer.alloc(4 * MIB);
   for (let at = 0; at < text.length; at += 4096) text.write(`${at}`, at);
-  const { origin, visit } = await openSite(t, { "model.json": text }, { compress: true });
+  const { origin, visit } = await openVirtualSite(t, { "model.json": text }, { compress: true });
   const { rivulet } = visit();
   await bytesIn(await rivulet.fetch(PATH, { headers: { range: `bytes=${MIB / 4}-${1.25 * MIB - 1}` } }));
   origin.log.reset();
@@ -121,6 +122,23 @@ test("the rest of a request for the whole file is compressed too, but a page's o
     assert.ok(Buffer.from(await bytesIn(response)).equals(FILE.subarray(131_072)));
     assert.deepEqual(requests(), expected);
   }
+});
+
+test("a compressed file that has changed, and whose peer falls silent, reaches the page as the origin has it", async (t) => {
+  const { origin, network, visit, holder, requests } = await compressingSite(t);
+  await holder("0-");
+  const changed = FILE.map((byte, at) => (at < MIB / 2 ? byte : byte ^ 1));
+  origin.files.set(PATH, changed);
+  let sentBytes = 0;
+  network.loses = (frame) => {
+    sentBytes += frame.byteLength;
+    return sentBytes > 2 * PIECE_BYTES;
+  };
+  const { rivulet } = visit({ options: { patienceMs: 1000 } });
+  assert.ok(Buffer.from(await bytesIn(await rivulet.fetch(PATH))).equals(changed));
+  assert.ok(rivulet.stats.peerBytes > 0);
+  // The fallback shows the change, and the page's own request brings the new version.
+  assert.deepEqual(requests(), ["HEAD", "GET", "GET"]);
 });
 
 test("the stats count what the origin sent on the wire", async (t) => {

@@ -3,13 +3,15 @@ import { mock, test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
-import { deferred, PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { sleep } from "#sdk/platform/timers.ts";
+import { deferred, PIECE_BYTES } from "../../support/client/sample.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 import { holdResponses } from "../../support/hold-responses.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 test("destroy amid a body errors it, ends what runs, and leaves the page its own fetch", async (t) => {
-  const { origin, network, visit } = await openSite(t);
+  const { origin, network, visit } = await openVirtualSite(t);
   origin.faults.set("/video.bin", { stallAfterBytes: PIECE_BYTES + 10, times: 1 });
   const { rivulet, plain } = visit();
   const response = await rivulet.fetch("/video.bin");
@@ -18,7 +20,7 @@ test("destroy amid a body errors it, ends what runs, and leaves the page its own
   const reading = reader.read();
   await Promise.all([assert.rejects(reading, { code: "destroyed" }), rivulet.destroy()]);
   await rivulet.destroy();
-  while (!origin.log.requests("/video.bin").every(({ closed }) => closed)) await settled();
+  await waitFor(() => origin.log.requests("/video.bin").every(({ closed }) => closed));
   assert.deepEqual(network.peers, []);
   assert.equal(rivulet.state, "destroyed");
   assert.deepEqual([rivulet.stats.tracker, rivulet.lists("/video.bin")], ["off", false]);
@@ -27,7 +29,7 @@ test("destroy amid a body errors it, ends what runs, and leaves the page its own
 });
 
 test("destroy between any two steps of a fetch leaves none of them waiting", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   for (const turns of [0, 1, 2, 3, 4, 6, 8, 12, 20, 40]) {
     const { rivulet } = site.visit();
     await rivulet.ready;
@@ -41,7 +43,7 @@ test("destroy between any two steps of a fetch leaves none of them waiting", asy
 });
 
 test("destroy while it starts: ready rejects, nothing stays open, and no event follows", async (t) => {
-  const { origin, network, visit } = await openSite(t);
+  const { origin, network, visit } = await openVirtualSite(t);
   const opened = deferred();
   const closed = deferred();
   const store = async () => {
@@ -52,7 +54,7 @@ test("destroy while it starts: ready rejects, nothing stays open, and no event f
   };
   const visitor = visit({ environment: { store } });
   const early = visitor.rivulet.fetch("/video.bin");
-  while (origin.log.requests("/rivulet.json").length === 0) await settled();
+  await waitFor(() => origin.log.requests("/rivulet.json").length > 0);
   const before = [...visitor.events];
   await visitor.rivulet.destroy();
   opened.resolve();
@@ -74,11 +76,12 @@ test("destroy while it starts: ready rejects, nothing stays open, and no event f
 });
 
 test("an instance that is destroyed immediately, as in React's double mount, sends no request", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   let requests = 0;
   origin.server.on("request", () => requests++);
   const { rivulet } = visit();
   await rivulet.destroy();
   await assert.rejects(rivulet.ready, { code: "destroyed" });
+  await sleep(1000);
   assert.equal(requests, 0);
 });

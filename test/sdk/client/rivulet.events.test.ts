@@ -5,11 +5,13 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { TrackerEvents } from "#sdk/engine/ports.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
+import { sleep } from "#sdk/platform/timers.ts";
 import { settled } from "../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 test("the tracker's states and refusals are events, also those from before the engine ran", async (t) => {
-  const { network, visit } = await openSite(t);
+  const { network, visit } = await openVirtualSite(t);
   network.trackerAnswers = false;
   const refusal = new RivuletError("signaling-refused", "This page is not welcome.");
   let tracker: TrackerEvents | undefined;
@@ -34,7 +36,7 @@ test("the tracker's states and refusals are events, also those from before the e
 });
 
 test("a store's problem is an event, and nothing else breaks", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const problem = new RivuletError("storage-unavailable", "Pieces are kept in memory only.");
   let wasTold = false;
   const visitor = visit({
@@ -55,29 +57,27 @@ test("a store's problem is an event, and nothing else breaks", async (t) => {
 });
 
 test("stats are emitted when they changed, at most each half second, and only if there is a listener", async (t) => {
-  t.mock.timers.enable({ apis: ["setInterval"] });
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const visitor = visit({ options: { upload: false } });
   await bytesIn(await visitor.rivulet.fetch("/video.bin"));
+  await sleep(499 - performance.now());
   assert.equal(visitor.of("stats").length, 0);
-  t.mock.timers.tick(499);
-  assert.equal(visitor.of("stats").length, 0);
-  t.mock.timers.tick(1);
+  await sleep(10);
   assert.equal(visitor.of("stats").length, 1);
   assert.equal(visitor.of("stats")[0]?.originBytes, VIDEO.length);
-  t.mock.timers.tick(5000);
+  await sleep(5000);
   assert.equal(visitor.of("stats").length, 1, "Nothing had changed.");
   await bytesIn(await visitor.rivulet.fetch("/data.json"));
-  t.mock.timers.tick(5000);
+  await sleep(5000);
   assert.equal(visitor.of("stats").length, 2);
   await bytesIn(await visitor.rivulet.fetch("/video.bin"));
   await visitor.rivulet.destroy();
-  t.mock.timers.tick(5000);
+  await sleep(5000);
   assert.equal(visitor.of("stats").length, 2);
 });
 
 test("a listener that throws is reported on the console, and neither the others nor the engine notice", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const names: (keyof RivuletEvents)[] = ["piece", "tracker", "peer-connected", "peer-disconnected", "stats"];
   const angry = () => {
     throw new Error("a bug of the page");
@@ -100,7 +100,7 @@ test("a listener that throws is reported on the console, and neither the others 
 });
 
 test("a listener that throws at a problem does not keep the page from the origin", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const visitor = visit({
     options: { patienceMs: -1 },
     onMade: (rivulet) =>
@@ -113,7 +113,7 @@ test("a listener that throws at a problem does not keep the page from the origin
 });
 
 test("a listener may destroy it amid an event, and nothing is dialled or sent after that", async (t) => {
-  const { network, visit } = await openSite(t);
+  const { network, visit } = await openVirtualSite(t);
   const first = visit();
   await bytesIn(await first.rivulet.fetch("/video.bin"));
   const second = visit({ options: { patienceMs: 60_000, minBytesPerSecond: 1 } });
@@ -128,7 +128,7 @@ test("a listener may destroy it amid an event, and nothing is dialled or sent af
 });
 
 test("a removed listener gets no more events", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   const received: string[] = [];
   const remove = rivulet.on("piece", () => received.push("removed"));

@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toBase64Url } from "#sdk/base/bytes.ts";
 import { bytesOf, PIECE_BYTES, sha256 } from "../../support/client/sample.ts";
-import { bytesIn, FILES, openSite, VIDEO } from "../../support/client/site.ts";
+import { bytesIn, FILES, VIDEO } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 test("a fetch of a listed URL is a Response like the origin's own", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet, plain } = visit();
   origin.faults.set("/video.bin", { headers: { "Content-Type": "video/mp4", "X-Cache": "HIT" } });
   const response = await rivulet.fetch("/video.bin#t=5");
@@ -26,7 +27,7 @@ test("a fetch of a listed URL is a Response like the origin's own", async (t) =>
 });
 
 test("a body may be read as JSON, as text or as a Blob", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   const text = new TextDecoder().decode(FILES["data.json"]);
   assert.deepEqual(await (await rivulet.fetch("/data.json")).json(), JSON.parse(text));
@@ -36,7 +37,7 @@ test("a body may be read as JSON, as text or as a Blob", async (t) => {
 });
 
 test("an empty file is an empty body", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet, plain } = visit();
   const response = await rivulet.fetch("/empty.txt");
   assert.deepEqual([response.status, response.headers.get("content-length")], [200, "0"]);
@@ -47,7 +48,7 @@ test("an empty file is an empty body", async (t) => {
 });
 
 test("ranges are served as the origin would, and only what they need is fetched", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   // With `patienceMs` ranges are rounded to pieces.
   const { rivulet, plain } = visit({ options: { patienceMs: 0 } });
   const { length } = VIDEO;
@@ -80,7 +81,7 @@ test("ranges are served as the origin would, and only what they need is fetched"
 });
 
 test("requests that peers cannot serve go to the page's own fetch", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet, plain } = visit();
   await rivulet.ready;
   const integrity = `sha256-${Buffer.from(await sha256(VIDEO)).toString("base64")}`;
@@ -99,7 +100,7 @@ test("requests that peers cannot serve go to the page's own fetch", async (t) =>
 });
 
 test("a URL that is not listed, or has a query, is the page's own fetch", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet, plain } = visit();
   assert.equal((await rivulet.fetch("/other.txt")).status, 200);
   assert.equal((await rivulet.fetch("/none.txt")).status, 404);
@@ -109,7 +110,7 @@ test("a URL that is not listed, or has a query, is the page's own fetch", async 
 });
 
 test("a URL object and a Request with a range are served too", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet, plain } = visit();
   const url = new URL("/video.bin", origin.url);
   assert.deepEqual(await bytesIn(await rivulet.fetch(url)), VIDEO);
@@ -120,7 +121,7 @@ test("a URL object and a Request with a range are served too", async (t) => {
 });
 
 test("five concurrent fetches of one URL download it from the origin once", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   const bodies = await Promise.all(
     Array.from({ length: 5 }, async () => bytesIn(await rivulet.fetch("/video.bin"))),
@@ -130,7 +131,7 @@ test("five concurrent fetches of one URL download it from the origin once", asyn
 });
 
 test("it says what the manifest lists, and how long that is", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   assert.equal(rivulet.state, "starting");
   assert.equal(rivulet.sizeOf("/video.bin"), undefined, "Nothing is known while it starts.");
@@ -144,7 +145,7 @@ test("it says what the manifest lists, and how long that is", async (t) => {
 });
 
 test("the ETag of a response that the origin had no part in names the bytes", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   for (const url of ["/video.bin", "/data.json"]) await bytesIn(await rivulet.fetch(url));
   const [one, same, other] = await Promise.all(
@@ -161,7 +162,7 @@ test("the ETag of a response that the origin had no part in names the bytes", as
 
 test("a relative URL is resolved at the time of the call, even if the page navigates", async (t) => {
   const [shoes, hats] = [bytesOf(20, 1), bytesOf(20, 2)];
-  const { visit, origin } = await openSite(t, { "shoes/prices.csv": shoes, "hats/prices.csv": hats });
+  const { visit, origin } = await openVirtualSite(t, { "shoes/prices.csv": shoes, "hats/prices.csv": hats });
   const { rivulet, plain, moveTo } = visit();
   for (const [path, name] of [
     ["/hats/", "news.txt"],

@@ -4,7 +4,8 @@ import { MIB } from "#sdk/base/bytes.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { bytesOf, resourceOf } from "../../support/client/sample.ts";
-import { bytesIn, openSite, peersHave } from "../../support/client/site.ts";
+import { bytesIn, peersHave } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 /* A player with byte ranges of one file whose pieces have 1 MiB, as those of a file above 1 GiB. */
@@ -17,7 +18,7 @@ const MANIFEST = formatManifest({
 const LATER_MS = 60_000;
 
 async function openFilm(t: TestContext) {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.files.set("/film.mp4", FILM);
   origin.files.set("/rivulet.json", new TextEncoder().encode(MANIFEST));
   const viewer = async () => {

@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Environment } from "#sdk/client/environment.ts";
 import { deferred } from "../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 /** A visitor whose requests for the manifest get these responses first. Undefined is the real manifest. */
 async function visitWith(t: TestContext, responses: (() => Promise<Response | undefined>)[]) {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   const trackers = t.mock.method(site.network, "tracker");
   const clock = { skippedMs: 0 };
   const fetchWithTrouble: Environment["fetch"] = async (input, init) => {

@@ -7,10 +7,10 @@ import { formatManifest } from "#sdk/content/manifest.ts";
 import type { PieceStore } from "#sdk/engine/ports.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { OPEN_POLICY } from "#sdk/protocol/signaling/policy.ts";
-import { fullTest } from "#test/support/full.ts";
+import { openVirtualSite } from "#test/support/client/virtual-site.ts";
 import { memoryStorage } from "../../support/client/memory-storage.ts";
 import { bytesOf, liveManifestOf, manifestOf, PIECE_BYTES } from "../../support/client/sample.ts";
-import { bytesIn, openSite } from "../../support/client/site.ts";
+import { bytesIn } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
@@ -24,7 +24,7 @@ const segment = (n: number) => SEGMENTS[n] ?? assert.fail(`There is no segment $
 
 /** A site with a live stream of which the first segment was published. */
 async function streaming(t: TestContext) {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   const { files } = site.origin;
   const publish = async (from: number, end: number, stream?: string) => {
     const listed = SEGMENTS.slice(from, end).map((bytes, n) => [`${from + n}.ts`, bytes] as const);
@@ -34,10 +34,8 @@ async function streaming(t: TestContext) {
     files.set("/rivulet.json", new TextEncoder().encode(formatManifest(manifest)));
   };
   await publish(0, 1);
-  /** A visitor whose time passes slowly, so that no deadline passes on a busy machine. */
-  const visit = async ({ environment = {}, ...given }: Parameters<typeof site.visit>[0] = {}) => {
-    const now = () => performance.now() / 4;
-    const visitor = site.visit({ environment: { now, ...environment }, ...given });
+  const visit = async (given?: Parameters<typeof site.visit>[0]) => {
+    const visitor = site.visit(given);
     await visitor.rivulet.ready;
     return visitor;
   };
@@ -84,7 +82,7 @@ test("what no manifest lists in time comes from the page's own fetch, and the ne
   assert.deepEqual(plain, ["/1.ts"]);
 });
 
-fullTest("a stream that begins with an unlisted advert stays with the page's live manifest", async (t) => {
+test("a stream that begins with an unlisted advert stays with the page's live manifest", async (t) => {
   const { origin, visit, publish } = await streaming(t);
   const { rivulet, plain } = await visit();
   const playlist = `${origin.url}/session/index.m3u8`;

@@ -4,11 +4,14 @@ import { checkOptions } from "#sdk/client/option-checks.ts";
 import { lazySource } from "#sdk/video/players/lazy-source.ts";
 import { openGuardedSite, PAID, PAID_PIECES, swarmOf } from "../../support/client/guarded-site.ts";
 import { bytesIn, peersHave, VIDEO, type Visitor } from "../../support/client/site.ts";
+import { inVirtualTime } from "../../support/client/virtual-site.ts";
 import { fullTest } from "../../support/full.ts";
 import { signedToken } from "../../support/signaling/tokens.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-type Site = Awaited<ReturnType<typeof openGuardedSite>>;
+const openLoginSite = inVirtualTime(openGuardedSite);
+
+type Site = Awaited<ReturnType<typeof openLoginSite>>;
 type Outsider = Awaited<ReturnType<Site["outsider"]>>;
 
 const PATIENT = { patienceMs: 60_000 };
@@ -37,7 +40,7 @@ async function connect(outsider: Outsider, title: Site["free"]): Promise<void> {
 }
 
 test("a second admitted viewer takes the video from the first, and each sends only its own login", async (t) => {
-  const site = await openGuardedSite(t);
+  const site = await openLoginSite(t);
   const ann = await site.member("ann");
   assert.deepEqual(await bytesIn(await ann.watch()), PAID);
   assert.deepEqual(
@@ -57,7 +60,7 @@ test("a second admitted viewer takes the video from the first, and each sends on
 });
 
 test("a segment that a player loaded before Rivulet ran brings the login for the manifest beside it", async (t) => {
-  const site = await openGuardedSite(t);
+  const site = await openLoginSite(t);
   const { rivulet } = site.visit();
   const source = lazySource(async () => rivulet);
   const get = (dueInMs: number, path: string, headers = {}) =>
@@ -79,7 +82,7 @@ test("a guarded page keeps its pieces in memory, where no unguarded page finds t
 });
 
 test("a 401 reaches the page, and the next request has the renewed login", async (t) => {
-  const site = await openGuardedSite(t);
+  const site = await openLoginSite(t);
   const { rivulet } = await site.member("ann");
   const get = (authorization: string) => rivulet.fetch("/paid/video.bin", { headers: { authorization } });
   site.requests.length = 0;
@@ -94,7 +97,7 @@ test("a 401 reaches the page, and the next request has the renewed login", async
 });
 
 test("a request with a header that the option does not name is left to the browser", async (t) => {
-  const site = await openGuardedSite(t);
+  const site = await openLoginSite(t);
   const { rivulet } = await site.member("ann");
   const headers = { authorization: "Bearer member ann", "x-watermark": "ann" };
   assert.deepEqual(await bytesIn(await rivulet.fetch("/paid/video.bin", { headers })), PAID);
@@ -102,7 +105,7 @@ test("a request with a header that the option does not name is left to the brows
 });
 
 test("a peer without a token, with an expired one or with one for another title finds nobody", async (t) => {
-  const site = await openGuardedSite(t);
+  const site = await openLoginSite(t);
   const { paid, free } = site;
   await bytesIn(await (await site.member("ann")).watch());
   const tokens = [
@@ -121,7 +124,7 @@ test("a peer without a token, with an expired one or with one for another title 
 });
 
 test("a peer that is connected for a public content gets that, and nothing of the video", async (t) => {
-  const site = await openGuardedSite(t);
+  const site = await openLoginSite(t);
   const ann = await site.member("ann");
   await bytesIn(await ann.watch());
   assert.deepEqual(await bytesIn(await ann.rivulet.fetch("/video.bin")), VIDEO);
@@ -139,7 +142,7 @@ test("a peer that is connected for a public content gets that, and nothing of th
 });
 
 test("a token with content ids admits to a guarded manifest too", async (t) => {
-  const site = await openGuardedSite(t);
+  const site = await openLoginSite(t);
   await bytesIn(await (await site.member("ann")).watch());
   const bob = await site.outsider(await signedToken({ contents: [site.paid.content] }));
   await connect(bob, site.paid);
@@ -149,7 +152,7 @@ test("a token with content ids admits to a guarded manifest too", async (t) => {
 });
 
 test("without a token, or with super peers, the option is refused and the origin serves all", async (t) => {
-  const site = await openGuardedSite(t);
+  const site = await openLoginSite(t);
   for (const [options, message] of [
     [{ token: "" }, /needs a `token`/],
     [{ superPeers: ["address"] }, /cannot be combined with `superPeers`/],
@@ -163,7 +166,7 @@ test("without a token, or with super peers, the option is refused and the origin
 });
 
 test("against a server that checks no tokens, the page says so once, joins nothing, and uses the origin", async (t) => {
-  const site = await openGuardedSite(t, {});
+  const site = await openLoginSite(t, {});
   const ann = await site.member("ann");
   await ann.first("problem");
   assert.deepEqual(await bytesIn(await ann.watch()), PAID);
@@ -178,7 +181,7 @@ test("against a server that checks no tokens, the page says so once, joins nothi
 fullTest(
   "a connected peer is disconnected when its token expires, and viewers who renew theirs stay",
   async (t) => {
-    const site = await openGuardedSite(t);
+    const site = await openLoginSite(t);
     let issued = 0;
     const token = () => {
       issued++;

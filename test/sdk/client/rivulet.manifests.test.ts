@@ -7,7 +7,8 @@ import { formatManifest } from "#sdk/content/manifest.ts";
 import { type ManifestPart, partPath } from "#sdk/content/manifest-parts.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import { bytesOf, manifestOf, PIECE_BYTES, sha256 } from "#test/support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "#test/support/client/site.ts";
+import { bytesIn, VIDEO } from "#test/support/client/site.ts";
+import { openVirtualSite } from "#test/support/client/virtual-site.ts";
 import { fullTest } from "#test/support/full.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -17,7 +18,7 @@ const clip = (number: number) => bytesOf(2 * PIECE_BYTES + number, number + 10);
 
 /** Title N has `/N/clip.bin`, which `/N/rivulet.json` lists. */
 async function catalogue(t: TestContext, titles: number) {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   for (let title = 0; title < titles; title++) {
     site.origin.files.set(`/${title}/clip.bin`, clip(title));
     const text = formatManifest(await manifestOf({ "clip.bin": clip(title) }));
@@ -30,7 +31,7 @@ const pathOf = (number: number) => `${String(number).padStart(3, "0")}/clip.bin`
 
 /** `/rivulet.json` is an index, with one file in each part. */
 async function splitSite(t: TestContext, count: number) {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   const parts: ManifestPart[] = [];
   for (let number = 0; number < count; number++) {
     const bytes = Buffer.from(formatManifest(await manifestOf({ [pathOf(number)]: clip(number) })));
@@ -141,7 +142,7 @@ test("the same manifest in two folders lists the files of both", async (t) => {
 });
 
 test("of two manifests that list a URL, the one added last counts, also for the Service Worker", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.files.set("/new.json", Buffer.from(formatManifest(await manifestOf({ "video.bin": clip(1) }))));
   const { rivulet } = visit();
   const sizes = () => {

@@ -3,16 +3,17 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { MIB } from "#sdk/base/bytes.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
+import { openVirtualSite } from "#test/support/client/virtual-site.ts";
 import { fullTest, isFull } from "#test/support/full.ts";
 import { bytesOf, PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, openSite, peersHave, VIDEO } from "../../support/client/site.ts";
+import { bytesIn, peersHave, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const isSame = (some: Uint8Array, other: Uint8Array) => Buffer.from(some).equals(other);
 
 test("a lone visitor's large download is one cacheable request, and is seeded", async (t) => {
   const large = bytesOf((isFull ? 40 : 4) * MIB);
-  const { origin, visit } = await openSite(t, { "large.zip": large });
+  const { origin, visit } = await openVirtualSite(t, { "large.zip": large });
   const { rivulet } = visit();
   assert.ok(isSame(await bytesIn(await rivulet.fetch("/large.zip")), large));
   const sent = origin.log
@@ -26,7 +27,7 @@ fullTest(
   "a response that nobody reads pauses its download, and holds up no other request for the file",
   async (t) => {
     const large = bytesOf(40 * MIB);
-    const { origin, visit } = await openSite(t, { "large.zip": large });
+    const { origin, visit } = await openVirtualSite(t, { "large.zip": large });
     const { rivulet, of } = visit();
     const unread = await rivulet.fetch("/large.zip");
     await waitFor(() => of("piece").length >= (15 * MIB) / PIECE_BYTES);
@@ -39,7 +40,7 @@ fullTest(
 );
 
 test("each try of the page is one request, and gets the origin's own error", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   origin.faults.set("/video.bin", { status: 503, retryAfter: "3600", times: 2 });
   for (const count of [1, 2]) {
@@ -53,7 +54,7 @@ test("each try of the page is one request, and gets the origin's own error", asy
 });
 
 test("small ranges go out as they are, and together become pieces that are seeded", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   const step = PIECE_BYTES / 2 + 7;
   for (let start = 0; start < VIDEO.length; start += step) {
@@ -67,7 +68,7 @@ test("small ranges go out as they are, and together become pieces that are seede
 });
 
 test("a small range is not rounded to pieces where a peer has them and the origin is tried first", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   await bytesIn(await visit().rivulet.fetch("/video.bin"));
   const { rivulet, first } = visit();
   await first("peer-connected");
@@ -78,7 +79,7 @@ test("a small range is not rounded to pieces where a peer has them and the origi
 });
 
 test("a file whose stored pieces are gone takes a few requests, not one a piece", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const store = new MemoryStore({ quotaBytes: 64 * MIB });
   const put = t.mock.method(store, "put");
   const { rivulet } = visit({ environment: { store: async () => store } });
@@ -98,7 +99,7 @@ test("a file whose stored pieces are gone takes a few requests, not one a piece"
 
 test("a download that began from a peer is completed by it when the origin gets another version", async (t) => {
   const large = bytesOf(6 * MIB);
-  const { origin, visit } = await openSite(t, { "large.zip": large });
+  const { origin, visit } = await openVirtualSite(t, { "large.zip": large });
   await bytesIn(await visit().rivulet.fetch("/large.zip"));
   const { rivulet, first } = visit();
   await first("peer-connected");
@@ -110,7 +111,7 @@ test("a download that began from a peer is completed by it when the origin gets 
 
 test("a file that is stored compressed, and decoded by the browser, does not make the manifest stale", async (t) => {
   const gzipped = gzipSync(VIDEO);
-  const { origin, visit } = await openSite(t, { "game.data": gzipped });
+  const { origin, visit } = await openVirtualSite(t, { "game.data": gzipped });
   origin.faults.set("/game.data", { headers: { "Content-Encoding": "gzip" } });
   const { rivulet, of } = visit();
   assert.ok(isSame(await bytesIn(await rivulet.fetch("/game.data")), VIDEO));
@@ -119,7 +120,7 @@ test("a file that is stored compressed, and decoded by the browser, does not mak
 
 test("a response that is far longer than the listed file arrives whole", async (t) => {
   const decoded = new Uint8Array(24 * MIB);
-  const { origin, visit } = await openSite(t, { "game.data": gzipSync(decoded) });
+  const { origin, visit } = await openVirtualSite(t, { "game.data": gzipSync(decoded) });
   origin.faults.set("/game.data", { headers: { "Content-Encoding": "gzip" } });
   assert.ok(isSame(await bytesIn(await visit().rivulet.fetch("/game.data")), decoded));
 });
@@ -127,7 +128,7 @@ test("a response that is far longer than the listed file arrives whole", async (
 test("requests that have begun with a changed file's first pieces all get the origin's version", async (t) => {
   const listed = bytesOf(MIB);
   const changed = listed.map((byte, at) => (at < MIB / 2 ? byte : byte ^ 1));
-  const { origin, visit } = await openSite(t, { "a.zip": listed });
+  const { origin, visit } = await openVirtualSite(t, { "a.zip": listed });
   const { rivulet } = visit();
   await bytesIn(await rivulet.fetch("/a.zip", { headers: { range: `bytes=0-${PIECE_BYTES - 1}` } }));
   origin.files.set("/a.zip", changed);
@@ -139,7 +140,7 @@ test("requests that have begun with a changed file's first pieces all get the or
 });
 
 test("a body that began with stored bytes of another version fails, and is never a mix", async (t) => {
-  const { origin, visit } = await openSite(t, { "a.zip": bytesOf(MIB) });
+  const { origin, visit } = await openVirtualSite(t, { "a.zip": bytesOf(MIB) });
   const { rivulet } = visit();
   await bytesIn(await rivulet.fetch("/a.zip", { headers: { range: `bytes=0-${PIECE_BYTES - 1}` } }));
   origin.files.set("/a.zip", bytesOf(MIB, 9));
@@ -147,7 +148,7 @@ test("a body that began with stored bytes of another version fails, and is never
 });
 
 test("destroy ends a body that is the origin's own, and its request", async (t) => {
-  const { origin, visit } = await openSite(t, { "a.zip": bytesOf(2 * MIB) });
+  const { origin, visit } = await openVirtualSite(t, { "a.zip": bytesOf(2 * MIB) });
   origin.files.set("/a.zip", bytesOf(2 * MIB, 9));
   origin.faults.set("/a.zip", { stallAfterBytes: MIB });
   const { rivulet } = visit();
@@ -158,7 +159,7 @@ test("destroy ends a body that is the origin's own, and its request", async (t) 
 });
 
 test("a stalled request that the page gives up does not hold up its next one", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.faults.set("/video.bin", { silent: true, times: 1 });
   const { rivulet } = visit();
   const abort = new AbortController();

@@ -5,8 +5,9 @@ import type { Environment } from "#sdk/client/environment.ts";
 import { Session } from "#sdk/client/session.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { deferred, settled } from "../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 const NOW = { playback: { dueInMs: 0 } };
 const SOON = { playback: { dueInMs: 60_000 } };
@@ -29,7 +30,7 @@ async function waitingForManifest(t: TestContext, environment: Partial<Environme
   const gate = deferred();
   // Before its visitors go: nobody is to sit out the silence of a manifest that never comes.
   t.after(() => gate.resolve());
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   const plain: string[] = [];
   const held: Environment["fetch"] = async (input, init) => {
     const url = new URL(String(input), site.origin.url);
@@ -45,7 +46,7 @@ async function waitingForManifest(t: TestContext, environment: Partial<Environme
 }
 
 test("two viewers share a file under different signed URLs, and each requests its own URL from the origin", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const urls: string[] = [];
   const alice = visit({ environment: noted(urls) });
   await alice.rivulet.ready;
@@ -64,7 +65,7 @@ test("two viewers share a file under different signed URLs, and each requests it
 });
 
 test("the Response of a signed URL has that URL", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   await rivulet.ready;
   const response = await rivulet.fetch("/video.bin?token=1#t=5", NOW);
@@ -73,7 +74,7 @@ test("the Response of a signed URL has that URL", async (t) => {
 });
 
 test("where a query names another segment, media is found with its query only", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet, plain } = visit({ options: { mediaQuery: "match" } });
   await rivulet.ready;
   assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin?part=2", NOW)), VIDEO);
@@ -83,7 +84,7 @@ test("where a query names another segment, media is found with its query only", 
 });
 
 test("media that no http origin serves is the page's own fetch", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const requested: string[] = [];
   const own: Environment["fetch"] = (input, init) => {
     requested.push(String(input));
@@ -147,7 +148,7 @@ test("media that nobody waits for any more ends while the manifest is still on i
 });
 
 test("there is a bandwidth estimate after the first download, and none before", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.pace.bytesPerSecond = 5_000_000;
   const { rivulet } = visit();
   const known = () => rivulet.line !== undefined;
@@ -163,7 +164,7 @@ test("there is a bandwidth estimate after the first download, and none before", 
 });
 
 test("when all came from the store so far, the bandwidth estimate is 5 Mbit/s", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const kept = storeWith({ close: async () => undefined });
   const environment = { store: async () => kept };
   const first = visit({ environment }).rivulet;

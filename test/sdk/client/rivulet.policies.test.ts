@@ -5,10 +5,12 @@ import type { CheckedOptions } from "#sdk/client/options.ts";
 import type { RivuletRequestInit } from "#sdk/client/segments/playback.ts";
 import { browserConditions, type ConditionPolicy } from "#sdk/platform/conditions.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 import { ChangingConditions } from "../../support/client/changing-conditions.ts";
 import { PIECE_BYTES } from "../../support/client/sample.ts";
-import { bytesIn, FILES, openSite, VIDEO, type Visitor } from "../../support/client/site.ts";
+import { bytesIn, FILES, VIDEO, type Visitor } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
 
@@ -16,14 +18,8 @@ async function fetchVideo({ rivulet }: Visitor): Promise<void> {
   assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
 }
 
-/** Waits for what takes turns and no time. */
-async function until(wished: () => boolean): Promise<void> {
-  for (let turn = 0; turn < 500 && !wished(); turn++) await new Promise((resolve) => setTimeout(resolve, 10));
-  assert.ok(wished());
-}
-
 test("a page that may have no peers contacts no tracker, and its store and its origin serve it", async (t) => {
-  const { origin, network, visit } = await openSite(t);
+  const { origin, network, visit } = await openVirtualSite(t);
   await fetchVideo(visit());
   const [known] = network.peers;
   const store = new MemoryStore({ quotaBytes: 64 * MIB });
@@ -47,7 +43,7 @@ test("a page that may have no peers contacts no tracker, and its store and its o
 });
 
 test("a page that may no longer have peers sends bye, and reconnects when it may", async (t) => {
-  const { origin, network, visit } = await openSite(t);
+  const { origin, network, visit } = await openVirtualSite(t);
   const conditions = new ChangingConditions("none");
   const visitor = visit({ environment: { conditions: () => conditions } });
   await fetchVideo(visitor);
@@ -67,23 +63,24 @@ test("a page that may no longer have peers sends bye, and reconnects when it may
   assert.ok(network.peers.some((one) => one === peer));
   const third = visit({ options: PATIENT });
   await fetchVideo(third);
-  await until(() => third.of("peer-connected").some((one) => one.peer === peer));
+  await waitFor(() => third.of("peer-connected").some((one) => one.peer === peer));
   assert.equal(visitor.rivulet.stats.tracker, "up");
 });
 
 test("conditions that change while the manifest loads are obeyed", async (t) => {
-  const { origin, network, visit } = await openSite(t);
+  const { origin, network, visit } = await openVirtualSite(t);
   const conditions = new ChangingConditions("none");
   origin.pace.latencyMs = 50;
   const { rivulet } = visit({ environment: { conditions: () => conditions } });
-  await until(() => network.peers.length === 1);
+  await waitFor(() => network.peers.length === 1);
+  assert.equal(rivulet.state, "starting");
   conditions.become("no-peers");
   await rivulet.ready;
   assert.deepEqual([rivulet.stats.tracker, network.peers], ["off", []]);
 });
 
 test("what is excluded, not included or too small is as if it were not listed", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const [small, video] = [FILES["data.json"].length, VIDEO.length];
   for (const [options, sizes] of [
     [{}, [video, small]],
@@ -112,12 +109,12 @@ test("what is excluded, not included or too small is as if it were not listed", 
 });
 
 test("a page uploads what it may in one visit, and then no more", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const first = visit({ options: { maxUploadBytes: 3 * PIECE_BYTES } });
   await fetchVideo(first);
   // It waits for what it is to get from the first for as long as that takes, and for what it is not to get a moment.
   const second = visit({ options: PATIENT });
-  await until(() => second.of("peer-connected").length === 1);
+  await waitFor(() => second.of("peer-connected").length === 1);
   const part = async (from: number, to: number, init?: RivuletRequestInit) => {
     const headers = { range: `bytes=${from}-${to - 1}` };
     const response = await second.rivulet.fetch("/video.bin", { headers, ...init });
@@ -135,7 +132,7 @@ test("a page uploads what it may in one visit, and then no more", async (t) => {
 });
 
 test("peers of a visitor who may only be reached through TURN servers are connected to in that way only", async (t) => {
-  const { network, visit } = await openSite(t);
+  const { network, visit } = await openVirtualSite(t);
   const made: string[] = [];
   const withRelay = (relayOnly: boolean) => ({
     conditions: () => Object.assign(new ChangingConditions("none"), { relayOnly }),
@@ -151,7 +148,7 @@ test("peers of a visitor who may only be reached through TURN servers are connec
 });
 
 test("what keeps a page from sharing can be read, by the names of the policies", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const sharingOf = async (device: object, options: Partial<CheckedOptions> = {}) => {
     const environment = { conditions: (policy: ConditionPolicy) => browserConditions(policy, device) };
     const { rivulet } = visit({ options, environment });

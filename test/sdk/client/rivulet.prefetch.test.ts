@@ -3,7 +3,8 @@ import { type TestContext, test } from "node:test";
 import type { SharingLimit } from "#sdk/platform/conditions.ts";
 import { ChangingConditions } from "../../support/client/changing-conditions.ts";
 import { bytesOf, PIECE_BYTES } from "../../support/client/sample.ts";
-import { bytesIn, openSite, peersHave } from "../../support/client/site.ts";
+import { bytesIn, peersHave } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const SEGMENTS = Object.fromEntries([0, 1, 2, 3, 4].map((n) => [`s${n}.ts`, bytesOf(PIECE_BYTES, 10 + n)]));
@@ -11,7 +12,7 @@ const LATER = { playback: { dueInMs: 60_000 } };
 
 /** A viewer plays the first three segments beside a peer that has all but the last. */
 async function playing(t: TestContext, sharingLimit: SharingLimit) {
-  const { origin, visit } = await openSite(t, SEGMENTS);
+  const { origin, visit } = await openVirtualSite(t, SEGMENTS);
   const holder = visit();
   for (const n of [0, 1, 2, 3]) await bytesIn(await holder.rivulet.fetch(`/s${n}.ts`));
   const viewer = visit({ environment: { conditions: () => new ChangingConditions(sharingLimit) } });
@@ -35,7 +36,7 @@ test("a visitor who saves data prefetches nothing", async (t) => {
 });
 
 test("nothing is prefetched for a player that has paused buffering, until its next request", async (t) => {
-  const { visit } = await openSite(t, SEGMENTS);
+  const { visit } = await openVirtualSite(t, SEGMENTS);
   const playlist = "https://cdn.example/a.m3u8";
   const init = { playback: { dueInMs: 60_000, playlist } };
   const holder = visit().rivulet;

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
-import { settled } from "../../support/client/sample.ts";
-import { bytesIn, FILES, openSite } from "../../support/client/site.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { bytesIn, FILES } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 /** A site whose origin may or may not let the page read its responses, as by CORS. */
 async function refused(t: TestContext) {
@@ -16,7 +17,7 @@ async function refused(t: TestContext) {
   const page = "https://page.example";
   const origin = () => new FetchOrigin({ random: seededRandom(1), fetch: read, page });
   // The page's own requests succeed in these tests, as those of an image would.
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const looks: string[] = [];
   const visitor = visit({
     environment: {
@@ -55,7 +56,7 @@ test("a server that was only unreachable is tried again", async (t) => {
   await assert.rejects(rivulet.fetch("/video.bin"), TypeError);
   server.isReadable = true;
   await bytesIn(await rivulet.fetch("/video.bin"));
-  while (!rivulet.lists("/data.json")) await settled();
+  await waitFor(() => rivulet.lists("/data.json"));
   const before = server.requests;
   assert.deepEqual(await bytesIn(await rivulet.fetch("/data.json")), FILES["data.json"]);
   assert.equal(server.requests, before + 1);

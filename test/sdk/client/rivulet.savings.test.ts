@@ -2,10 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesIn } from "#test/support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "#test/support/client/stream-site.ts";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
+const openFilmSite = inVirtualTime(openStreamSite);
+
 test("a segment that a peer delivers while the origin is sending it does not count as saved", async (t) => {
-  const { film, listBeside, viewer, origin } = await openStreamSite(t);
+  const { film, listBeside, viewer, origin } = await openFilmSite(t);
   const segments = film("/film", 2);
   await listBeside("/film", segments);
   const [alice, bob] = [viewer(), viewer()];

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sleep } from "#sdk/platform/timers.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 import { ChangingConditions } from "../../support/client/changing-conditions.ts";
-import { deferred, settled } from "../../support/client/sample.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { deferred } from "../../support/client/sample.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 const PATIENT = { options: { patienceMs: 60_000, minBytesPerSecond: 1 } };
 
@@ -11,7 +14,7 @@ const PATIENT = { options: { patienceMs: 60_000, minBytesPerSecond: 1 } };
 const CHUNK_CODE = 0x0a;
 
 test("the second visitor gets from the first what the first got from the origin", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const first = visit();
   assert.deepEqual(await bytesIn(await first.rivulet.fetch("/video.bin")), VIDEO);
   assert.equal(origin.log.bytes("/video.bin"), VIDEO.length);
@@ -38,7 +41,7 @@ test("the second visitor gets from the first what the first got from the origin"
 });
 
 test("three visitors who come together share what each of them gets", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const visitors = [visit(), visit(), visit()];
   const bodies = await Promise.all(
     visitors.map(async ({ rivulet }) => bytesIn(await rivulet.fetch("/video.bin"))),
@@ -47,7 +50,7 @@ test("three visitors who come together share what each of them gets", async (t) 
 });
 
 test("when the first visitor leaves during the download, the second one gets the rest from the origin", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const first = visit();
   await bytesIn(await first.rivulet.fetch("/video.bin"));
   const second = visit(PATIENT);
@@ -63,7 +66,7 @@ test("when the first visitor leaves during the download, the second one gets the
 });
 
 test("a wire that changes bytes gets its peer banned, and the page the right bytes", async (t) => {
-  const { network, visit } = await openSite(t);
+  const { network, visit } = await openVirtualSite(t);
   const first = visit();
   await bytesIn(await first.rivulet.fetch("/video.bin"));
   network.tamper = (frame) => {
@@ -82,7 +85,7 @@ test("a wire that changes bytes gets its peer banned, and the page the right byt
 });
 
 test("what an earlier visit stored is read from there, and not requested again", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const store = storeWith({ close: async () => undefined });
   const keeping = { store: async () => store };
   const first = visit({ environment: keeping });
@@ -96,7 +99,7 @@ test("what an earlier visit stored is read from there, and not requested again",
 });
 
 test("a page that may not upload does not", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const conditions = () => new ChangingConditions("no-uploads");
   const byOption = visit({ options: { upload: false } });
   const byConditions = visit({ options: { patienceMs: 0 }, environment: { conditions } });
@@ -109,7 +112,7 @@ test("a page that may not upload does not", async (t) => {
 });
 
 test("without a response from the tracker everything comes from the origin, verified", async (t) => {
-  const { network, visit } = await openSite(t);
+  const { network, visit } = await openVirtualSite(t);
   network.trackerAnswers = false;
   const { rivulet, plain } = visit();
   assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
@@ -122,49 +125,33 @@ for (const [patienceMs, reachedAt, welcomedAt] of [
   [60_000, 2400, 4800],
 ] as const)
   test(`a tracker that is reached in time has as long to welcome as to respond to an announce, with a patience of ${patienceMs} ms`, async (t) => {
-    const { origin, network, visit } = await openSite(t);
+    const { origin, network, visit } = await openVirtualSite(t);
     await bytesIn(await visit().rivulet.fetch("/video.bin"));
     origin.log.reset();
     const [reached, welcomed] = [deferred(), deferred()];
     network.handshake = { reached: reached.promise, welcomed: welcomed.promise };
-    let now = () => 0;
-    const { rivulet } = visit({ options: { patienceMs }, environment: { now: () => now() } });
+    const { rivulet } = visit({ options: { patienceMs } });
+    setTimeout(reached.resolve, reachedAt);
+    setTimeout(welcomed.resolve, welcomedAt);
     await rivulet.ready;
     const response = rivulet.fetch("/video.bin");
-    for (const [at, step] of [
-      [0, deferred()],
-      [reachedAt, reached],
-      [welcomedAt, welcomed],
-    ] as const) {
-      now = () => at;
-      // An engine looks at the clock when something happens.
-      await bytesIn(await rivulet.fetch("/data.json"));
-      step.resolve();
-      await settled();
-    }
-    const since = performance.now();
-    now = () => welcomedAt + (performance.now() - since) / 10;
     assert.deepEqual(await bytesIn(await response), VIDEO);
     assert.deepEqual(origin.log.requests("/video.bin"), []);
   });
 
 test("a visitor who knows one other is introduced to the third by it, with the tracker gone", async (t) => {
-  const { network, visit } = await openSite(t);
-  let aheadMs = 0;
-  const environment = { now: () => performance.now() + aheadMs };
-  const [first, second] = [visit({ environment }), visit({ environment })];
+  const { network, visit } = await openVirtualSite(t);
+  const [first, second] = [visit(), visit()];
   for (const { rivulet } of [first, second]) await bytesIn(await rivulet.fetch("/video.bin"));
   await second.first("peer-connected");
   const middle = second.rivulet.stats.peer;
   network.handsOut = (peer) => peer === middle;
-  const third = visit({ environment });
+  const third = visit();
   await third.first("peer-connected");
   network.vanish();
-  // A new peer gossips only after five seconds. An engine looks at the clock when something happens.
-  aheadMs = 5_000;
-  await bytesIn(await second.rivulet.fetch("/data.json"));
-  for (let turn = 0; turn < 200 && third.of("peer-connected").length < 2; turn++)
-    await new Promise((resolve) => setTimeout(resolve, 50));
+  // A new peer gossips only after five seconds.
+  await sleep(5_000);
+  await waitFor(() => third.of("peer-connected").length === 2, { seconds: 10 });
   assert.deepEqual(
     third.of("peer-connected").map(({ peer }) => peer),
     [middle, first.rivulet.stats.peer],

@@ -6,13 +6,16 @@ import { Engine } from "#sdk/engine/engine.ts";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { bytesIn, VIDEO, type Visitor } from "#test/support/client/site.ts";
 import { openStreamSite } from "#test/support/client/stream-site.ts";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { fullTest } from "#test/support/full.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+
+const openFilmSite = inVirtualTime(openStreamSite);
 
 /** Two connected pages, on a server that has no site groups yet. */
 async function twoPages(t: TestContext, announceIntervalMs = 120_000) {
   const siteGroupsFile = join(plant(t, { "groups.json": "{}" }), "groups.json");
-  const site = await openStreamSite(t, { siteGroupsFile, announceIntervalMs });
+  const site = await openFilmSite(t, { siteGroupsFile, announceIntervalMs });
   const visit = () => site.viewer({ manifest: "/rivulet.json", patienceMs: 600_000, minBytesPerSecond: 1 });
   const [ann, bob] = [visit(), visit()];
   const areConnected = () =>

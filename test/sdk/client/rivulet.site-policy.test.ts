@@ -8,16 +8,19 @@ import { ChangingConditions } from "#test/support/client/changing-conditions.ts"
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import { bytesIn, VIDEO, type Visitor } from "#test/support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "#test/support/client/stream-site.ts";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { casesOf } from "#test/support/full.ts";
 import { signedToken, TOKEN_SECRET } from "#test/support/signaling/tokens.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+
+const openFilmSite = inVirtualTime(openStreamSite);
 
 const FILM = "/film/index.m3u8";
 /** A request that waited for peers would outlast the test. */
 const FILES = { manifest: "/rivulet.json", patienceMs: 600_000, minBytesPerSecond: 1 };
 
 async function openPolicySite(t: TestContext, service: Partial<SignalingOptions> = {}) {
-  const site = await openStreamSite(t, service);
+  const site = await openFilmSite(t, service);
   return {
     ...site,
     set: (policy: Partial<SitePolicy>) => site.server.setPolicies({ "*": policy }),

@@ -9,7 +9,8 @@ import { webCryptoSha256 } from "#sdk/platform/crypto.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { SimplePeerTransport } from "#sdk/platform/webrtc/transport.ts";
 import { PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, openSite, type Site, VIDEO } from "../../support/client/site.ts";
+import { bytesIn, type Site, VIDEO } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 interface Trouble {
   readonly code: ErrorCode;
@@ -65,7 +66,7 @@ const TROUBLES: Readonly<Record<string, Trouble>> = {
 
 for (const [what, { code, options = {}, environment = {}, prepare }] of Object.entries(TROUBLES)) {
   test(`with ${what} ready rejects, a problem is reported once, and the page is served by the origin`, async (t) => {
-    const site = await openSite(t);
+    const site = await openVirtualSite(t);
     prepare?.(site);
     let opened = 0;
     let closed = 0;
@@ -99,7 +100,7 @@ for (const [what, { code, options = {}, environment = {}, prepare }] of Object.e
 }
 
 test("hashes that do not match their Merkle root are reported, and the resource comes from the origin", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   const manifest = new TextDecoder().decode(site.origin.files.get("/rivulet.json"));
   const json = JSON.parse(manifest) as { resources: { root: string }[] };
   const [video, data] = json.resources;
@@ -120,7 +121,7 @@ test("hashes that do not match their Merkle root are reported, and the resource 
 });
 
 test("a file that is not what the manifest says comes from the origin as it is, and is reported as a problem", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const changed = VIDEO.map((byte) => byte ^ 1);
   origin.files.set("/video.bin", changed);
   const visitor = visit();
@@ -130,7 +131,7 @@ test("a file that is not what the manifest says comes from the origin as it is, 
 });
 
 test("a file that became shorter comes from the origin as it is, and is reported as one problem", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   // Shorter than its first piece: of a longer one the page may have got a part by the time it shows.
   const shorter = VIDEO.subarray(0, 10);
   origin.files.set("/video.bin", shorter);
@@ -144,7 +145,7 @@ test("a file that became shorter comes from the origin as it is, and is reported
 });
 
 test("a listed file that the origin does not have is its 404, not an endless wait", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.files.delete("/video.bin");
   const { rivulet } = visit();
   const response = await rivulet.fetch("/video.bin");
@@ -153,7 +154,7 @@ test("a listed file that the origin does not have is its 404, not an endless wai
 });
 
 test("an origin that fails amid the body errors it", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.faults.set("/video.bin", {
     stallAfterBytes: PIECE_BYTES + 10,
     times: 1,

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Transport } from "#sdk/engine/ports.ts";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { sleep } from "#sdk/platform/timers.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 test("a page whose dial is answered and never connects says why, also when an earlier page's dials failed", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   let answers = 0;
   const behindNat: Transport = {
     connect({ peer, initiator, events }) {
@@ -24,17 +26,11 @@ test("a page whose dial is answered and never connects says why, also when an ea
     unreached: { has: (party: string) => party === "peers", set: () => undefined },
   };
   await bytesIn(await site.visit({ environment }).rivulet.fetch("/video.bin"));
-  const timers = t.mock.method(globalThis, "setTimeout");
   const visitor = site.visit({ environment });
   assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/video.bin")), VIDEO);
   await waitFor(() => answers > 0);
   // The dial's timeout, and the time to confirm it.
-  for (const delayMs of [15_000, 2_000])
-    for (const { arguments: given, result } of timers.mock.calls) {
-      if (given[1] !== delayMs) continue;
-      clearTimeout(result);
-      given[0]?.();
-    }
+  await sleep(15_000 + 2_000);
   assert.deepEqual(
     visitor.of("problem").map(({ code, cause }) => [code, cause]),
     [["peers-unreachable", "no-stun"]],

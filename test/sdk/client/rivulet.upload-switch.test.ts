@@ -2,14 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Rivulet as LazyRivulet } from "#sdk/entries/lazy.ts";
 import { decodeFrame } from "#sdk/protocol/frame.ts";
-import { openSite } from "../../support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../support/client/stream-site.ts";
+import { inVirtualTime, openVirtualSite } from "../../support/client/virtual-site.ts";
 import { waitFor } from "../../support/wait-for.ts";
+
+const openFilmSite = inVirtualTime(openStreamSite);
 
 const FILM = "/film/index.m3u8";
 
 test("uploads are switched off and on while a peer stays connected", async (t) => {
-  const { film, listBeside, viewer, network } = await openStreamSite(t);
+  const { film, listBeside, viewer, network } = await openFilmSite(t);
   const segments = film("/film", 4, (number) => `${"qwer"[number]}.ts`);
   await listBeside("/film", segments);
   const [alice, bob] = [viewer(), viewer()];
@@ -36,7 +38,7 @@ test("uploads are switched off and on while a peer stays connected", async (t) =
 });
 
 test("the switch replaces the option, also before the engine runs", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   for (const upload of [true, false]) {
     const { rivulet } = visit({ options: { upload }, onMade: (made) => made.setUpload(!upload) });
     await rivulet.ready;
@@ -45,7 +47,7 @@ test("the switch replaces the option, also before the engine runs", async (t) =>
 });
 
 test("the lazy entry applies both calls to an engine that is starting, and to one that runs", async (t) => {
-  const { film, listBeside, viewer, server, origin } = await openStreamSite(t);
+  const { film, listBeside, viewer, server, origin } = await openFilmSite(t);
   const segments = film("/film", 1);
   await listBeside("/film", segments);
   const { rivulet, load } = viewer({}, {}, LazyRivulet as never);
@@ -60,7 +62,7 @@ test("the lazy entry applies both calls to an engine that is starting, and to on
 });
 
 test("the switch does not override the visitor's conditions", async (t) => {
-  const { film, listBeside, viewer } = await openStreamSite(t);
+  const { film, listBeside, viewer } = await openFilmSite(t);
   const segments = film("/film", 2);
   await listBeside("/film", segments);
   const conditions = () =>
@@ -80,7 +82,7 @@ test("the switch does not override the visitor's conditions", async (t) => {
 });
 
 test("a bad argument is refused, and changes nothing", async (t) => {
-  const { rivulet } = (await openSite(t)).visit({ options: { upload: false } });
+  const { rivulet } = (await openVirtualSite(t)).visit({ options: { upload: false } });
   await rivulet.ready;
   for (const enabled of ["off", "true", 1, null, undefined])
     assert.throws(() => rivulet.setUpload(enabled as never), { code: "bad-option" });

@@ -3,7 +3,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Mock, type TestContext, test } from "node:test";
-import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { serveInMemory } from "../../support/client/memory-fetch.ts";
+import { bytesIn, VIDEO } from "../../support/client/site.ts";
+import { openVirtualSite } from "../../support/client/virtual-site.ts";
 import { startTestOrigin, type TestOrigin } from "../../support/test-origin.ts";
 
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
@@ -14,11 +16,12 @@ const ADVERT = VIDEO.map((byte, at) => (at === VIDEO.length - 1 ? byte ^ 1 : byt
 async function secondHost(t: TestContext, path: string, bytes: Uint8Array): Promise<TestOrigin> {
   const host = await startTestOrigin({ files: new Map([[path, bytes]]) });
   t.after(() => host.close());
+  serveInMemory(t, host.server);
   return host;
 }
 
 test("a look-alike on another host or with a query gets its own bytes, whole and by range", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const info = console.info as Mock<typeof console.info>;
   const host = await secondHost(t, "/ads/video.bin", ADVERT);
   origin.files.set("/advert", ADVERT);
@@ -42,7 +45,7 @@ test("a look-alike on another host or with a query gets its own bytes, whole and
 });
 
 test("a declared mirror and version come from peers, without a request", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const host = await secondHost(t, "/cdn/video.bin", VIDEO);
   const first = visit();
   await first.rivulet.ready;
@@ -57,7 +60,7 @@ test("a declared mirror and version come from peers, without a request", async (
 });
 
 test("what peers lack is requested by the URL of each request", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const urls: string[] = [];
   const { rivulet } = visit({ options: { ignoreQuery: ["v"], patienceMs: 0 } });
   await rivulet.ready;
@@ -69,7 +72,7 @@ test("what peers lack is requested by the URL of each request", async (t) => {
 });
 
 test("exclude means the listed path, whichever mirror is asked", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet } = visit({ options: { mirrors: ["https://cdn.example/a/"], exclude: ["/video.bin"] } });
   await rivulet.ready;
   const listed = ["video.bin", "data.json"].map((name) => rivulet.lists(`https://cdn.example/a/${name}`));
@@ -77,7 +80,7 @@ test("exclude means the listed path, whichever mirror is asked", async (t) => {
 });
 
 test('with mediaQuery "ignore" any query of a segment is the listed one', async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet, plain } = visit({ options: { mediaQuery: "ignore" } });
   await rivulet.ready;
   assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin?session=1", SEGMENT)), VIDEO);
@@ -85,13 +88,14 @@ test('with mediaQuery "ignore" any query of a segment is the listed one', async 
 });
 
 test("the paths of a redirected manifest are relative to its final URL", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   origin.files.set("/v2/rivulet.json", origin.files.get("/rivulet.json") ?? assert.fail());
   const redirecting = createServer((_request, response) =>
     response.writeHead(302, { location: `${origin.url}/v2/rivulet.json`, connection: "close" }).end(),
   );
   await once(redirecting.listen(0, "127.0.0.1"), "listening");
   t.after(() => void redirecting.close());
+  serveInMemory(t, redirecting);
   const from = `http://127.0.0.1:${(redirecting.address() as AddressInfo).port}`;
   const { rivulet } = visit({ options: { manifest: `${from}/latest.json` } });
   await rivulet.ready;

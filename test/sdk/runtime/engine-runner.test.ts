@@ -5,6 +5,7 @@ import { Bitfield } from "#sdk/content/bitfield.ts";
 import { Engine } from "#sdk/engine/engine.ts";
 import type { Effect } from "#sdk/engine/io.ts";
 import { EngineRunner } from "#sdk/runtime/engine-runner.ts";
+import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 import { bytesOf, CONTENT, manifestIndexOf, peerId } from "../../support/client/sample.ts";
 import { ScriptedEngine, UP } from "../../support/client/scripted-engine.ts";
 
@@ -77,7 +78,8 @@ test("once stopped, nothing is taken, performed or timed any more", () => {
   }
 });
 
-test("a real engine is woken by its own timer", async () => {
+test("a real engine is woken by its own timer", async (t) => {
+  useVirtualTime(t);
   const { geometry } = await manifestIndexOf({ "a.bin": bytesOf(100_000) });
   const effects: string[] = [];
   const engine = new Engine({ self: peerId("0"), random: seededRandom(1) });

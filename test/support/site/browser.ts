@@ -7,6 +7,7 @@ import { JoinedPage } from "#sdk/page/tabs/joined-page.ts";
 import { LeaderTab } from "#sdk/page/tabs/leader-tab.ts";
 import type { RoleEnvironment } from "#sdk/page/tabs/tab-role.ts";
 import { bytesOf } from "../client/sample.ts";
+import { useVirtualTime } from "../client/virtual-time.ts";
 import { FakeEngine, type Files } from "./fake-engine.ts";
 import { FakeLocks } from "./fake-locks.ts";
 
@@ -35,7 +36,9 @@ export interface FakeBrowser {
   ): SharedRivulet;
 }
 
+/** The test continues in virtual time. */
 export function openBrowser(t: TestContext): FakeBrowser {
+  useVirtualTime(t);
   const manifest = `/rivulet-${++sites}.json`;
   const tabs: SharedRivulet[] = [];
   const { setTimeout } = globalThis;

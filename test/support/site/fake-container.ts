@@ -8,6 +8,7 @@ import type {
   ToServiceWorker,
 } from "#sdk/site/service-worker/messages.ts";
 import { ServiceWorkerClient } from "#sdk/site/service-worker-client.ts";
+import { useVirtualTime } from "../client/virtual-time.ts";
 import { VIDEO } from "./browser.ts";
 import type { FakeEngine } from "./fake-engine.ts";
 
@@ -93,6 +94,7 @@ export function linkedPage(
     container = new FakeContainer(),
   } = {},
 ) {
+  useVirtualTime(t);
   const page = { location: new URL("https://site.example/shop/page.html"), document: new EventTarget() };
   for (const [name, value] of Object.entries(page))
     Object.defineProperty(globalThis, name, { value, configurable: true });

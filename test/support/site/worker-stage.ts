@@ -5,6 +5,7 @@ import { Leaders, type Pages } from "#sdk/site/service-worker/leaders.ts";
 import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
 import type { PageMessage, ServiceWorkerMessage, ToPage } from "#sdk/site/service-worker/messages.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "../client/sample.ts";
+import { useVirtualTime } from "../client/virtual-time.ts";
 
 export const MANIFEST = "https://site.example/rivulet.json";
 export const VIDEO = "https://site.example/video.bin";
@@ -51,8 +52,9 @@ export interface LeadingPage {
   flush(): Promise<unknown>;
 }
 
-/** A worker that has just started, while these pages are open. */
+/** A worker that has just started, while these pages are open. The test continues in virtual time. */
 export function openWorker(t: TestContext, clients: readonly string[] = []) {
+  useVirtualTime(t);
   const pages = new FakePages();
   for (const client of clients) pages.open.set(client, []);
   const hadPeers: boolean[] = [];

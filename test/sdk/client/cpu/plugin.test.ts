@@ -1,4 +1,3 @@
-import "../../../support/own-process.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
@@ -10,7 +9,10 @@ import { UploadSwitch } from "#sdk/client/policy/upload-switch.ts";
 import type { Input } from "#sdk/engine/io.ts";
 import { ChangingConditions } from "../../../support/client/changing-conditions.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
+import { inVirtualTime } from "../../../support/client/virtual-site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
+
+const openFilmSite = inVirtualTime(openStreamSite);
 
 const FILM = "/film/index.m3u8";
 
@@ -29,7 +31,7 @@ function fakeStrain() {
 }
 
 test("a viewer who is short of CPU says so, leaves its peer last of all, and returns to it", async (t) => {
-  const { film, listBeside, viewer } = await openStreamSite(t);
+  const { film, listBeside, viewer } = await openFilmSite(t);
   const segments = film("/film", 3, (number) => `${"qwe"[number]}.ts`);
   await listBeside("/film", segments);
   const { report, watchStrain, listeners } = fakeStrain();

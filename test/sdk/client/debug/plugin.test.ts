@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { format } from "node:util";
+import { sleep } from "#sdk/platform/timers.ts";
 import { bytesOf } from "../../../support/client/sample.ts";
-import { bytesIn, openSite, peersHave, VIDEO } from "../../../support/client/site.ts";
+import { bytesIn, peersHave, VIDEO } from "../../../support/client/site.ts";
+import { openVirtualSite } from "../../../support/client/virtual-site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 async function openLogged(t: TestContext, more = {}) {
-  const site = await openSite(t, { "video.mp4": VIDEO, ...more });
+  const site = await openVirtualSite(t, { "video.mp4": VIDEO, ...more });
   const lines: string[] = [];
   t.mock.method(console, "info", (...parts: unknown[]) =>
     lines.push(format(...parts).replace(/ \d+ ms/, "")),
@@ -50,29 +52,18 @@ test("it accounts for every byte of a response, and names the peers", async (t) 
     inNamespace("peers").filter((line) => !line.includes("signaling")),
     [`[rivulet:peers] ${seeder.stats.peer.slice(0, 8)} connected`],
   );
-  // A pause of the process splits the summary. Its last part is written on closing.
-  await rivulet.destroy();
   assert.deepEqual(inNamespace("origin"), []);
-  const parts = inNamespace("response").map((line) => {
-    const [, size, kilo] = / video\.mp4: ([\d.]+) (k?)B from peers$/.exec(line) ?? assert.fail(line);
-    return Number(size) * (kilo ? 1000 : 1);
-  });
-  const total = parts.reduce((sum, bytes) => sum + bytes, 0);
-  // Each size is rounded to a kilobyte at most.
-  assert.ok(Math.abs(total - VIDEO.length) <= 500 * parts.length, lines.join("\n"));
+  assert.deepEqual(inNamespace("response"), ["[rivulet:response] video.mp4: 524 kB from peers"]);
 });
 
 test("an incomplete response is summarised after two seconds without a byte", async (t) => {
   const { visit, lines } = await openLogged(t);
   const { rivulet } = visit({ options: { debug: "response" } });
   await rivulet.ready;
-  t.mock.timers.enable({ apis: ["setTimeout"] });
   rivulet.used("/video.mp4", 0, 200_000, "origin");
-  t.mock.timers.tick(1999);
-  const early = [...lines];
-  t.mock.timers.tick(1);
-  t.mock.timers.reset();
-  assert.deepEqual(early, []);
+  await sleep(1999);
+  assert.deepEqual(lines, []);
+  await sleep(1);
   assert.deepEqual(lines, ["[rivulet:response] video.mp4: 200 kB from the origin"]);
 });
 

@@ -5,7 +5,8 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import { loadManifest } from "#sdk/client/manifest/manifest-loader.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { bytesOf, liveManifestOf, manifestOf, sha256 } from "../../../support/client/sample.ts";
-import { FILES, openSite } from "../../../support/client/site.ts";
+import { FILES } from "../../../support/client/site.ts";
+import { openVirtualSite } from "../../../support/client/virtual-site.ts";
 
 const { privateKey, publicKey } = generateKeyPairSync("ed25519");
 const KEY = String(publicKey.export({ format: "jwk" }).x);
@@ -65,7 +66,7 @@ test("without a key a manifest needs no signature, whatever comes with it", asyn
 });
 
 test("a page whose manifest is not signed by its key gets everything from the origin", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   const { rivulet, plain, of } = site.visit({ options: { manifestKey: KEY } });
   await assert.rejects(rivulet.ready, { code: "manifest-untrusted" });
   const response = await rivulet.fetch("/data.json");

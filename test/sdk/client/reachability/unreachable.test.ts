@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Party, Unreachable } from "#sdk/client/reachability/unreachable.ts";
 import type { Transport } from "#sdk/engine/ports.ts";
-import { fullTest } from "#test/support/full.ts";
-import { bytesIn, openSite, VIDEO } from "../../../support/client/site.ts";
+import { openVirtualSite } from "#test/support/client/virtual-site.ts";
+import { bytesIn, VIDEO } from "../../../support/client/site.ts";
 
 /** What a browser keeps from one page to the next; the test waits for it to change. */
 class Kept implements Unreachable {
@@ -42,7 +42,7 @@ function walled({ connect }: Transport, onDial: () => void): Transport {
 const PATIENT = { patienceMs: 60_000 };
 
 test("a signaling server that never responds delays one page, and no later one until it responds again", async (t) => {
-  const { network, visit } = await openSite(t);
+  const { network, visit } = await openVirtualSite(t);
   const unreachable = new Kept();
   network.trackerAnswers = false;
   const open = async () => {
@@ -60,38 +60,35 @@ test("a signaling server that never responds delays one page, and no later one u
   await unreachable.until([]);
 });
 
-fullTest(
-  "dials that lead nowhere are waited for by one page, not by the next, until one leads somewhere",
-  async (t) => {
-    const { network, visit } = await openSite(t);
-    const seeder = visit();
-    await bytesIn(await seeder.rivulet.fetch("/video.bin"));
-    const unreachable = new Kept();
-    const hasPeers: (boolean | undefined)[] = [];
-    for (const _ of ["first", "next"]) {
-      let dialled = (): void => undefined;
-      const dialling = new Promise<void>((resolve) => {
-        dialled = resolve;
-      });
-      const transport = () => walled(network.transport(), dialled);
-      const { rivulet } = visit({ options: PATIENT, environment: { unreached: unreachable, transport } });
-      await dialling;
-      hasPeers.push(rivulet.company);
-      assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
-      assert.equal(rivulet.stats.peerBytes, 0);
-      await unreachable.until(["peers"]);
-      assert.equal(rivulet.company, false);
-      await rivulet.destroy();
-    }
-    assert.deepEqual(hasPeers, [true, false], "while they are being dialled");
-    const { first } = visit({ options: PATIENT, environment: { unreached: unreachable } });
-    await first("peer-connected");
-    assert.deepEqual([...unreachable.parties], []);
-  },
-);
+test("dials that lead nowhere are waited for by one page, not by the next, until one leads somewhere", async (t) => {
+  const { network, visit } = await openVirtualSite(t);
+  const seeder = visit();
+  await bytesIn(await seeder.rivulet.fetch("/video.bin"));
+  const unreachable = new Kept();
+  const hasPeers: (boolean | undefined)[] = [];
+  for (const _ of ["first", "next"]) {
+    let dialled = (): void => undefined;
+    const dialling = new Promise<void>((resolve) => {
+      dialled = resolve;
+    });
+    const transport = () => walled(network.transport(), dialled);
+    const { rivulet } = visit({ options: PATIENT, environment: { unreached: unreachable, transport } });
+    await dialling;
+    hasPeers.push(rivulet.company);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
+    assert.equal(rivulet.stats.peerBytes, 0);
+    await unreachable.until(["peers"]);
+    assert.equal(rivulet.company, false);
+    await rivulet.destroy();
+  }
+  assert.deepEqual(hasPeers, [true, false], "while they are being dialled");
+  const { first } = visit({ options: PATIENT, environment: { unreached: unreachable } });
+  await first("peer-connected");
+  assert.deepEqual([...unreachable.parties], []);
+});
 
 test("a page that keeps nothing on disk keeps nothing of this either, and goes by nothing", async (t) => {
-  const { network, visit } = await openSite(t);
+  const { network, visit } = await openVirtualSite(t);
   const unreachable = new Kept();
   unreachable.set("tracker", true);
   network.trackerAnswers = false;

@@ -1,14 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf, deferred, PIECE_BYTES, settled } from "../../../support/client/sample.ts";
-import { bytesIn, FILES, openSite, VIDEO } from "../../../support/client/site.ts";
+import { sleep } from "#sdk/platform/timers.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { bytesOf, deferred, PIECE_BYTES } from "../../../support/client/sample.ts";
+import { bytesIn, FILES, VIDEO } from "../../../support/client/site.ts";
 import { storeWith } from "../../../support/client/store-with.ts";
+import { openVirtualSite } from "../../../support/client/virtual-site.ts";
 
 const PATIENT = { options: { patienceMs: 60_000, minBytesPerSecond: 1 } };
 const WRONG = bytesOf(VIDEO.length, 99);
 
 test("adopted bytes are the page's without a byte from the origin, and count as the store's", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
   assert.equal(await rivulet.adopt("/video.bin", VIDEO), VIDEO.length);
@@ -20,7 +23,7 @@ test("adopted bytes are the page's without a byte from the origin, and count as 
 });
 
 test("what one visitor adopted another gets from it", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const first = visit();
   await first.rivulet.ready;
   const second = visit(PATIENT);
@@ -28,14 +31,14 @@ test("what one visitor adopted another gets from it", async (t) => {
   await second.first("peer-connected");
   await first.rivulet.adopt("/video.bin", VIDEO);
   // New pieces are announced to neighbours together, every 50 ms.
-  await new Promise((resolve) => setTimeout(resolve, 250));
+  await sleep(250);
   assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
   assert.equal(second.rivulet.stats.peerBytes, VIDEO.length);
   assert.deepEqual(origin.log.requests("/video.bin"), []);
 });
 
 test("of a part of a resource the whole pieces are adopted, and once", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
   const part = VIDEO.subarray(PIECE_BYTES - 5, 4 * PIECE_BYTES - 1);
@@ -48,7 +51,7 @@ test("of a part of a resource the whole pieces are adopted, and once", async (t)
 });
 
 test("two concurrent calls with the same bytes adopt them once", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
   const adopted = await Promise.all([1, 2].map(() => rivulet.adopt("/video.bin", VIDEO)));
@@ -60,7 +63,7 @@ test("two concurrent calls with the same bytes adopt them once", async (t) => {
 });
 
 test("wrong pieces are left out silently, and nothing is adopted for what is not listed", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
   const mixed = VIDEO.slice();
@@ -86,7 +89,7 @@ test("wrong pieces are left out silently, and nothing is adopted for what is not
 });
 
 test("the bytes stay the caller's, who may change them afterwards, or while they are being adopted", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   for (const amid of [false, true]) {
     origin.log.reset();
     const { rivulet, first } = visit({ options: { upload: false } });
@@ -104,7 +107,7 @@ test("the bytes stay the caller's, who may change them afterwards, or while they
 });
 
 test("nothing is adopted before the manifest is there, nor after the page called destroy", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   assert.equal(await rivulet.adopt("/video.bin", VIDEO), 0);
   assert.deepEqual(rivulet.unsaved(), []);
@@ -117,7 +120,7 @@ test("nothing is adopted before the manifest is there, nor after the page called
 });
 
 test("what the store has not confirmed is unsaved, and another page adopts all of it", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const disk = deferred();
   const slow = storeWith({ put: () => disk.promise });
   const closing = visit({ environment: { store: async () => slow } }).rivulet;
@@ -130,9 +133,7 @@ test("what the store has not confirmed is unsaved, and another page adopts all o
   const third = unsaved.find(({ offset }) => offset === 2 * PIECE_BYTES);
   assert.deepEqual(third?.bytes, VIDEO.subarray(2 * PIECE_BYTES, 3 * PIECE_BYTES));
   disk.resolve();
-  for (let turn = 0; turn < 100 && closing.unsaved().length > 0; turn++)
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  assert.deepEqual(closing.unsaved(), []);
+  await waitFor(() => closing.unsaved().length === 0);
   await closing.destroy();
   origin.log.reset();
   const { rivulet } = visit();
@@ -150,7 +151,7 @@ test("what the store has not confirmed is unsaved, and another page adopts all o
 
 test("adopting keeps to the store's pace: it waits while 8 MiB are unsaved", async (t) => {
   const bytes = new Uint8Array(12 * 1024 * 1024);
-  const { visit } = await openSite(t, { "zeros.bin": bytes });
+  const { visit } = await openVirtualSite(t, { "zeros.bin": bytes });
   const disk = deferred();
   const { rivulet } = visit({ environment: { store: async () => storeWith({ put: () => disk.promise }) } });
   await rivulet.ready;
@@ -160,15 +161,14 @@ test("adopting keeps to the store's pace: it waits while 8 MiB are unsaved", asy
     done = true;
     return adopted;
   });
-  while (unsavedBytes() < 8 * 1024 * 1024) await settled();
-  for (let turn = 0; turn < 50; turn++) await settled();
+  await sleep(100);
   assert.deepEqual([done, unsavedBytes()], [false, 8 * 1024 * 1024]);
   disk.resolve();
   assert.equal(await adopting, bytes.length);
 });
 
 test("what a page used without fetch counts as used in the store", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const touched: string[][] = [];
   const store = storeWith({ touch: (hashes) => touched.push([...hashes]) });
   const { rivulet } = visit({ environment: { store: async () => store } });

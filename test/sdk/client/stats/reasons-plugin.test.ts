@@ -3,13 +3,17 @@ import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
 import type { Environment } from "#sdk/client/environment.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
+import { sleep } from "#sdk/platform/timers.ts";
 import { type FallbackReason, OPEN_POLICY, rankReasons, type SitePolicy } from "#sdk/protocol/index.ts";
 import { ChangingConditions } from "../../../support/client/changing-conditions.ts";
 import type { MemoryNetwork } from "../../../support/client/memory-network.ts";
 import { bytesOf, deferred } from "../../../support/client/sample.ts";
-import { bytesIn, FILES, openSite, peersHave, type Site, VIDEO } from "../../../support/client/site.ts";
+import { bytesIn, FILES, peersHave, type Site, VIDEO } from "../../../support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
+import { inVirtualTime, openVirtualSite } from "../../../support/client/virtual-site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
+
+const openFilmSite = inVirtualTime(openStreamSite);
 
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
 
@@ -20,12 +24,6 @@ async function assertReasons(rivulet: Rivulet, expected: Partial<Record<Fallback
   const { originBytes, originReasons } = rivulet.stats;
   assert.deepEqual(Object.fromEntries(rankReasons(originReasons)), expected);
   assert.equal(originBytes, sum);
-}
-
-/** A clock that stands still, so that no verdict depends on the machine's speed. */
-function stoppedClock() {
-  const clock = { ms: 0, now: () => clock.ms };
-  return clock;
 }
 
 async function load(rivulet: Rivulet, path = "/video.bin"): Promise<void> {
@@ -54,10 +52,10 @@ function withPolicy(network: MemoryNetwork, policy: Partial<SitePolicy>) {
 }
 
 test("alone: a lone visitor's bytes, also those that the browser loaded before the server had responded", async (t) => {
-  const { visit, network } = await openSite(t);
+  const { visit, network } = await openVirtualSite(t);
   const welcome = deferred<void>();
   network.handshake = { reached: welcome.promise, welcomed: welcome.promise };
-  const { rivulet } = visit({ environment: stoppedClock() });
+  const { rivulet } = visit();
   await rivulet.ready;
   rivulet.used("/video.bin", 0, 1000, "origin");
   assert.equal(rivulet.stats.originBytes, 0, "They wait for their reason.");
@@ -67,14 +65,14 @@ test("alone: a lone visitor's bytes, also those that the browser loaded before t
 });
 
 test("alone: a lone viewer's segments, for which the manifest service is not asked", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
-  const lone = viewer({}, stoppedClock());
+  const { film, viewer } = await openFilmSite(t, {});
+  const lone = viewer();
   await lone.load("/alps/index.m3u8", film("/alps", 2));
   await assertReasons(lone.rivulet, { alone: 2 * SEGMENT_BYTES });
 });
 
 test("alone: after the last peer has left", async (t) => {
-  const { visit } = await openSite(t);
+  const { visit } = await openVirtualSite(t);
   const other = visit().rivulet;
   await other.ready;
   const { rivulet, first } = visit();
@@ -86,7 +84,7 @@ test("alone: after the last peer has left", async (t) => {
 });
 
 test("no-signaling: the server is down", async (t) => {
-  const { visit, network } = await openSite(t);
+  const { visit, network } = await openVirtualSite(t);
   const { rivulet } = visit();
   await rivulet.ready;
   await waitFor(() => rivulet.stats.tracker === "up");
@@ -96,20 +94,19 @@ test("no-signaling: the server is down", async (t) => {
 });
 
 test("no-signaling: the server never responds", async (t) => {
-  const { visit, network } = await openSite(t);
+  const { visit, network } = await openVirtualSite(t);
   network.trackerAnswers = false;
-  const clock = stoppedClock();
-  const { rivulet } = visit({ environment: clock });
+  const { rivulet } = visit();
   await rivulet.ready;
   rivulet.used("/video.bin", 0, 1000, "origin");
-  clock.ms += 3 * second;
+  await sleep(3 * second);
   await assertReasons(rivulet, { "no-signaling": 1000 });
 });
 
 test("the last beacon of a page includes the bytes that were waiting for their reason", async (t) => {
-  const { visit, network } = await openSite(t);
+  const { visit, network } = await openVirtualSite(t);
   network.trackerAnswers = false;
-  const { rivulet } = visit({ environment: stoppedClock() });
+  const { rivulet } = visit();
   await rivulet.ready;
   rivulet.used("/video.bin", 0, 1000, "origin");
   assert.equal(rivulet.stats.originBytes, 0);
@@ -120,25 +117,24 @@ test("the last beacon of a page includes the bytes that were waiting for their r
 });
 
 test("no-route: dials do not open, also for the bytes that arrived while they might have", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   await seeder(site);
   const dialled = deferred<void>();
-  const clock = stoppedClock();
   const transport: Environment["transport"] = () => ({
     connect: ({ peer }) => {
       dialled.resolve();
       return { peer, bufferedBytes: 0, send: () => false, signal: () => undefined, close: () => undefined };
     },
   });
-  const { rivulet } = site.visit({ environment: { now: clock.now, transport } });
+  const { rivulet } = site.visit({ environment: { transport } });
   await dialled.promise;
   await bytesIn(await rivulet.fetch("/video.bin", { playback: { dueInMs: 0 } }));
-  clock.ms += 3 * second;
+  await sleep(3 * second);
   await assertReasons(rivulet, { "no-route": VIDEO.length });
 });
 
 test("not-on-peers: the connected peer has nothing, whether the engine or the Service Worker asks", async (t) => {
-  const { visit } = await openSite(t, { "other.bin": bytesOf(VIDEO.length, 7) });
+  const { visit } = await openVirtualSite(t, { "other.bin": bytesOf(VIDEO.length, 7) });
   await visit().rivulet.ready;
   const { rivulet, first } = visit();
   await first("peer-connected");
@@ -149,11 +145,11 @@ test("not-on-peers: the connected peer has nothing, whether the engine or the Se
 });
 
 test("too-early: the browser and a player loaded bytes before a peer that has them was connected", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   await seeder(site);
   const welcome = deferred<void>();
   site.network.handshake = { reached: welcome.promise, welcomed: welcome.promise };
-  const { rivulet } = site.visit({ environment: stoppedClock() });
+  const { rivulet } = site.visit();
   await rivulet.ready;
   rivulet.used("/video.bin", 0, 1000, "origin");
   const keeping = rivulet.keep("/video.bin", VIDEO.slice(0, 500), { offset: 0 });
@@ -164,7 +160,7 @@ test("too-early: the browser and a player loaded bytes before a peer that has th
 });
 
 test("too-slow: a peer has the file, and sends nothing", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   await seeder(site);
   const { rivulet, first } = site.visit();
   await first("peer-connected");
@@ -175,23 +171,23 @@ test("too-slow: a peer has the file, and sends nothing", async (t) => {
 });
 
 test("too-small: a small file, also for a lone visitor, whoever loaded it", async (t) => {
-  const { visit } = await openSite(t);
-  const { rivulet } = visit({ environment: stoppedClock() });
+  const { visit } = await openVirtualSite(t);
+  const { rivulet } = visit();
   await load(rivulet, "/data.json");
   rivulet.used("/data.json", 0, 5, "origin");
   await assertReasons(rivulet, { "too-small": FILES["data.json"].length + 5 });
 });
 
 test("not-listed: segments without any manifest, and those that a player could not pass on", async (t) => {
-  const { film, viewer } = await openStreamSite(t);
-  const lone = viewer({}, stoppedClock());
+  const { film, viewer } = await openFilmSite(t);
+  const lone = viewer();
   await lone.load("/alps/index.m3u8", film("/alps", 2));
   lone.rivulet.bypassed(1000);
   await assertReasons(lone.rivulet, { "not-listed": 2 * SEGMENT_BYTES + 1000 });
 });
 
 test("not-listed: a file that has changed at the origin", async (t) => {
-  const { visit, origin } = await openSite(t);
+  const { visit, origin } = await openVirtualSite(t);
   origin.files.set("/video.bin", bytesOf(VIDEO.length, 99));
   const { rivulet, first } = visit();
   await load(rivulet);
@@ -201,7 +197,7 @@ test("not-listed: a file that has changed at the origin", async (t) => {
 });
 
 test("visitor-policy: the visitor's conditions rule out peers", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   await seeder(site);
   const { rivulet } = site.visit({ environment: { conditions: () => new ChangingConditions("no-peers") } });
   await load(rivulet);
@@ -215,7 +211,7 @@ for (const [reason, policy] of [
   ["dry-run", { mode: "dry-run" }],
 ] as const)
   test(`${reason}: another visitor has the file, under the policy ${JSON.stringify(policy)}`, async (t) => {
-    const site = await openSite(t);
+    const site = await openVirtualSite(t);
     await seeder(site);
     const { rivulet } = site.visit({ options: PATIENT, ...withPolicy(site.network, policy) });
     await load(rivulet);
@@ -223,7 +219,7 @@ for (const [reason, policy] of [
   });
 
 test("a dry run counts only what peers could have saved: not a lone visitor's bytes, nor small files", async (t) => {
-  const site = await openSite(t);
+  const site = await openVirtualSite(t);
   const visit = async () => {
     const { environment, answered } = withPolicy(site.network, { mode: "dry-run" });
     const { rivulet } = site.visit({ environment });

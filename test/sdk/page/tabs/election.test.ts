@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { LeaderElection, type Locks, type TabChannel } from "#sdk/page/tabs/election.ts";
+import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 import { settled } from "../../../support/client/sample.ts";
 import { FakeLocks } from "../../../support/site/fake-locks.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 /** A browser whose tabs can be frozen. */
 function sleepyBrowser(t: TestContext) {
+  useVirtualTime(t);
   const locks = new FakeLocks();
   const sent: string[] = [];
   const name = crypto.randomUUID();

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
 import type { RemoteFetchRequest } from "#sdk/page/tabs/messages.ts";
 import { type FetchListed, RemoteFetchClient, RemoteFetchServer } from "#sdk/page/tabs/remote-fetch.ts";
+import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import {
   bodyOfChunks,
@@ -134,7 +135,8 @@ test("a leader that does not take the question in time is asked no more", async 
   assert.equal(client.pendingCount, 0);
 });
 
-test("a leader that has taken the question may take its time for as long as it is awake", async () => {
+test("a leader that has taken the question may take its time for as long as it is awake", async (t) => {
+  useVirtualTime(t);
   const late = deferred<Response>();
   const { client, server, asked } = callRelay(() => late.promise);
   const asking = client.fetch(REQUEST, 5);
@@ -146,7 +148,8 @@ test("a leader that has taken the question may take its time for as long as it i
   server.close();
 });
 
-test("a leader that freezes before the headers gives no response, and one that freezes mid-body fails it", async () => {
+test("a leader that freezes before the headers gives no response, and one that freezes mid-body fails it", async (t) => {
+  useVirtualTime(t);
   let isAwake = true;
   const server = new RemoteFetchServer(
     { post: (message) => (isAwake ? client.receive(message) : undefined) },

@@ -7,6 +7,7 @@ import type { PageAccess } from "#sdk/site/native-hls/page-access.ts";
 import type { MediaOutcome, MediaReply } from "#sdk/site/service-worker/messages.ts";
 import { NativeStreams } from "#sdk/site/service-worker/native-streams.ts";
 import { Players } from "#sdk/site/service-worker/players.ts";
+import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
@@ -49,6 +50,7 @@ function playingElement(end: number) {
 }
 
 async function openPage(t: TestContext, given: Given = {}) {
+  useVirtualTime(t);
   const { host = SITE, mode = "no-cors", noCors, loaded = [], authHeaders } = given;
   const nameOf = (url: string) => new URL(url).pathname.slice(1);
   const read = async (url: string, from: string) => {

@@ -13,8 +13,9 @@ import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { sleep } from "#sdk/platform/timers.ts";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
+import { openVirtualSite } from "#test/support/client/virtual-site.ts";
 import { bytesOf, manifestOf, PIECE_BYTES } from "../../../support/client/sample.ts";
-import { bytesIn, openSite } from "../../../support/client/site.ts";
+import { bytesIn } from "../../../support/client/site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 const text = (body: string) => new TextEncoder().encode(body);
@@ -32,7 +33,7 @@ const NOTHING_FOR_MS = 150;
 
 /** A peer has all files but `rare.png`. */
 async function stage(t: TestContext, options = {}) {
-  const { origin, visit } = await openSite(t, FILES);
+  const { origin, visit } = await openVirtualSite(t, FILES);
   const built = await buildManifest({ directory: plant(t, FILES), ...options });
   origin.files.set("/rivulet.json", text(built.text));
   for (const { id, bytes } of [...built.parts, ...built.routeParts])
@@ -172,7 +173,7 @@ test("a route table that is missing or altered is not used, and named files stil
 });
 
 test("with a split manifest, a link loads the parts that list its page's files, but only a few", async (t) => {
-  const { origin, visit } = await openSite(t);
+  const { origin, visit } = await openVirtualSite(t);
   const names = [..."abcdefg"].map((name) => `${name}.png`);
   const parts = [];
   for (const [at, from] of names.entries()) {

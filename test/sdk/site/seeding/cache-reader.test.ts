@@ -4,6 +4,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { readRange } from "#sdk/client/responses/response.ts";
 import { type CachedPart, readCache } from "#sdk/site/seeding/cache-reader.ts";
 import { readThrough, sendParts, sendWhole } from "#sdk/site/seeding/remote-cache.ts";
+import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 const url = "https://site.example/a.wav";
@@ -50,6 +51,7 @@ for (const [cachedMib, readMib, cost] of [
   [4, 4, []],
 ] as const)
   test(`reading 4 MiB of which ${cachedMib} are cached costs the origin at most one byte`, async (t) => {
+    useVirtualTime(t);
     const misses = sparseCache(t, cachedMib * MIB);
     const parts = await all(readCache({ url, range: { start: 0, end: 4 * MIB } }));
     assert.deepEqual([parts.filter(({ type }) => type === "bytes").length, misses], [readMib, cost]);
@@ -96,6 +98,7 @@ for (const [chunks, messages] of [
   [9, 3],
 ] as const)
   test(`a cached file of ${chunks} chunks reaches the page in ${messages} messages`, async (t) => {
+    useVirtualTime(t);
     const sent = Array.from({ length: chunks }, (_, at) => new Uint8Array(MIB / 16).fill(at));
     const unread = [...sent];
     const body = new ReadableStream({ pull: (to) => (unread[0] ? to.enqueue(unread.shift()) : to.close()) });

@@ -1,3 +1,5 @@
+// The connection to the fake IndexedDB stays in a module.
+import "#test/support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
