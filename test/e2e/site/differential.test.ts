@@ -5,22 +5,22 @@ import type { BrowserContext, Page } from "puppeteer-core";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { shareChromium } from "../../support/chromium.ts";
-import { assertSame, observe, type Seen } from "../../support/differential/compare.ts";
-import { startGeneratedOrigin } from "../../support/differential/generated-origin.ts";
+import { assertSame, needsPunctualPeers, observe, type Seen } from "../../support/differential/compare.ts";
+import { type Load, startGeneratedOrigin } from "../../support/differential/generated-origin.ts";
 import { type GeneratedFile, generateSite } from "../../support/differential/generated-site.ts";
-import { casesOf, isFull } from "../../support/full.ts";
+import { describeHang, WORKER_LOG_SCRIPT } from "../../support/differential/hang-report.ts";
+import { isFull } from "../../support/full.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
-import { controlled } from "./support/worker-page.ts";
+import { seedsOf } from "../../support/seeds.ts";
+import { waitFor } from "../../support/wait-for.ts";
 
-/** Peers hold only a file that the origin serves properly, so the result does not depend on which source is faster. */
+/** Its peers hold a file that is worth asking them for. */
 const QUICK_SEED = 121;
-const { RIVULET_SEED } = process.env;
-const SEEDS = RIVULET_SEED
-  ? RIVULET_SEED.split(",").map(Number)
-  : isFull
-    ? [QUICK_SEED, ...Array(12).keys()]
-    : [QUICK_SEED];
+/** Site 3 once hung on a lone page's request through the Service Worker. */
+const SEEDS = isFull ? seedsOf({ pinned: [QUICK_SEED, 3], full: 8 }) : [QUICK_SEED];
+/** Longer than any timeout of the store or of Chromium's cache, after which a request continues. */
+const HANGS_AFTER_SECONDS = 60;
 
 const DIST = new URL("../../../packages/sdk/dist/", import.meta.url);
 const HEAD = '<!doctype html><meta charset="utf-8"><title>site</title><link rel="icon" href="data:,">';
@@ -43,21 +43,27 @@ async function openSite(t: TestContext, files: readonly GeneratedFile[]) {
     await chromium.close();
     await Promise.all([origin.close(), server.close()]);
   });
-  for (const name of await readdir(DIST))
-    if (/^rivulet.*\.js$/.test(name))
-      origin.others.set(`/${name}`, { type: "text/javascript", body: await readFile(new URL(name, DIST)) });
-  const tag = (more = "") =>
+  for (const name of await readdir(DIST)) {
+    if (!/^rivulet.*\.js$/.test(name)) continue;
+    const before = name === "rivulet-sw.js" ? WORKER_LOG_SCRIPT : "";
+    const body = before + (await readFile(new URL(name, DIST), "utf8"));
+    origin.others.set(`/${name}`, { type: "text/javascript", body });
+  }
+  const tag = (more: string) =>
     `<script src="/rivulet.js" data-signal="${server.url}" data-manifest="/rivulet.json" ${more}></script>`;
-  const pages = { plain: "", script: tag(), worker: tag('data-worker="/rivulet-sw.js"') };
-  for (const [name, html] of Object.entries(pages))
-    origin.others.set(`/${name}.html`, { type: "text/html", body: HEAD + html });
   /** A first visit, with an empty cache and store. */
-  const open = async (path: string): Promise<Page> => {
+  const open = async (path: string, attributes = ""): Promise<Page> => {
+    const worker = path === "/worker.html" ? 'data-worker="/rivulet-sw.js"' : "";
+    const script = path === "/plain.html" ? "" : tag(`${worker} ${attributes}`);
+    origin.others.set(path, { type: "text/html", body: HEAD + script });
     const context = await chromium.browser.createBrowserContext();
     contexts.add(context);
     const { page } = await watchedPage(context);
     await page.goto(origin.url + path);
-    if (path === "/worker.html") assert.equal(await controlled(page), true);
+    if (!worker) return page;
+    // It registers the Service Worker, but waits for it only for a second.
+    await page.evaluate("Rivulet.controlled");
+    await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
     return page;
   };
   return { origin, open };
@@ -68,21 +74,19 @@ async function request(
   page: Page,
   get: string,
   requests: readonly GeneratedFile["request"][],
+  loadOf: (url: string) => Load | undefined = () => undefined,
 ): Promise<Seen[]> {
-  const tracked = `async (url, init) => {
-    pending[url] = "headers";
-    const response = await ${get}(url, init);
-    pending[url] = "body";
-    return response;
-  }`;
-  const each = `(request) => (${observe})(${tracked}, request).finally(() => delete pending[request.url])`;
-  try {
-    return (await page.evaluate(
-      `pending = {}, Promise.all(${JSON.stringify(requests)}.map(${each}))`,
-    )) as Seen[];
-  } catch (cause) {
-    throw new Error(`Still pending: ${await page.evaluate("JSON.stringify(pending)")}`, { cause });
-  }
+  const each = `(request) => (${observe})((url, init) => ${get}(url, init), request, progress[request.url] = { bodyBytes: 0 })`;
+  let isOver = false;
+  const seen = page.evaluate(`progress = {}, Promise.all(${JSON.stringify(requests)}.map(${each}))`);
+  const end = () => {
+    isOver = true;
+  };
+  seen.then(end, end);
+  await waitFor(() => isOver, { seconds: HANGS_AFTER_SECONDS }).catch(async () => {
+    assert.fail(await describeHang(page, loadOf));
+  });
+  return seen as Promise<Seen[]>;
 }
 
 function connected(page: Page, count: number): Promise<unknown> {
@@ -91,15 +95,17 @@ function connected(page: Page, count: number): Promise<unknown> {
 
 for (const seed of SEEDS)
   test(`site ${seed} in Chromium: the page sees the same as without Rivulet, and the origin has no more load`, async (t) => {
-    const files = generateSite(seed, seed < 8 || seed === QUICK_SEED ? 640 * KIB : 6 * MIB);
+    // The Service Worker handles files of 4 MiB or more differently.
+    const files = generateSite(seed, seed % 4 === 0 ? 6 * MIB : 640 * KIB);
     const requests = files.map((file) => file.request);
     const held = files.flatMap(({ path, isHeld }) => (isHeld ? [{ url: path }] : []));
     const { origin, open } = await openSite(t, files);
     const peers: Page[] = [];
     const visit = async (page: Page, get: string) => {
       const loads = origin.beginVisit();
+      const loadOf = (url: string) => [...loads].find(([file]) => file.request.url === url)?.[1];
       // A visitor that failed leaves too, or the next ones would count it as a peer.
-      const seen = await request(page, get, requests).finally(async () => {
+      const seen = await request(page, get, requests, loadOf).finally(async () => {
         await page.goto("about:blank");
         await page.browserContext().close();
         origin.endVisit();
@@ -109,7 +115,7 @@ for (const seed of SEEDS)
       return files.map((file, at) => ({ seen: seen[at] ?? {}, load: loads.get(file) ?? assert.fail() }));
     };
     const plain = await visit(await open("/plain.html"), "fetch");
-    for (const count of casesOf([0, 1, 3], 2)) {
+    for (const count of [0, seed % 3 === 0 ? 3 : 1]) {
       while (peers.length < count) {
         const peer = await open("/script.html");
         await connected(peer, peers.length);
@@ -118,7 +124,8 @@ for (const seed of SEEDS)
       }
       for (const { name, path, get } of WAYS)
         await t.test(`through ${name}, with ${count} peers`, async () => {
-          const page = await open(path);
+          const isPatient = count > 0 && files.some(needsPunctualPeers);
+          const page = await open(path, isPatient ? 'data-patience-ms="60000"' : "");
           await connected(page, count);
           const shared = await visit(page, get);
           for (const [at, file] of files.entries())

@@ -1,36 +1,44 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
+import { seededRandom } from "#sdk/base/random.ts";
 import { Rivulet } from "#sdk/entries/index.ts";
+import { serveInMemory } from "../../support/client/memory-fetch.ts";
 import { MemoryNetwork } from "../../support/client/memory-network.ts";
 import { testEnvironment } from "../../support/client/site.ts";
-import { assertSame, observe } from "../../support/differential/compare.ts";
+import { useVirtualTime } from "../../support/client/virtual-time.ts";
+import { assertSame, needsPunctualPeers, observe } from "../../support/differential/compare.ts";
 import { startGeneratedOrigin } from "../../support/differential/generated-origin.ts";
 import { generateSite } from "../../support/differential/generated-site.ts";
-import { isFull } from "../../support/full.ts";
+import { seedsOf } from "../../support/seeds.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const { RIVULET_SEED } = process.env;
-/** Peers hold only files that the origin serves properly, so the result does not depend on which source is faster. */
-const QUICK_WITH_PEERS = [1, 113, 121];
+const ORIGIN_SPEEDS = [
+  { latencyMs: 1, blockMs: 0 },
+  { latencyMs: 15, blockMs: 2 },
+  { latencyMs: 150, blockMs: 1 },
+] as const;
+const PEER_LINKS = [
+  undefined,
+  { latencyMs: 10, bytesPerSecond: 10 * MIB },
+  { latencyMs: 40, bytesPerSecond: MIB / 2 },
+] as const;
 
-function seedsFor(peers: number): number[] {
-  if (RIVULET_SEED) return [Number(RIVULET_SEED)];
-  if (isFull) return [...Array(200).keys()];
-  return peers === 0 ? [...Array(3).keys()] : QUICK_WITH_PEERS;
-}
-
-for (const peers of [0, 1, 3])
-  for (const seed of seedsFor(peers))
+for (const seed of seedsOf({ pinned: [3, 113, 121], quick: 3, full: 10 }))
+  for (const peers of [0, 1, 3])
     test(`site ${seed} with ${peers} peers: the page sees the same as without Rivulet, and the origin has no more load`, async (t) => {
-      t.mock.method(console, "error", () => undefined);
-      await compareSite(seed, peers);
+      for (const level of ["error", "info"] as const) t.mock.method(console, level, () => undefined);
+      useVirtualTime(t);
+      await compareSite(t, seed, peers);
     });
 
 /** Without `t.after`: the runner keeps its hooks, and with them each site's bytes. */
-async function compareSite(seed: number, peers: number) {
-  const files = generateSite(seed, seed < 8 || QUICK_WITH_PEERS.includes(seed) ? 640 * KIB : 6 * MIB);
-  const origin = await startGeneratedOrigin(files);
+async function compareSite(t: TestContext, seed: number, peers: number) {
+  // Only a large file takes several range requests.
+  const files = generateSite(seed, seed % 4 === 0 ? 6 * MIB : 640 * KIB);
+  const random = seededRandom(4 * seed + peers);
+  const origin = await startGeneratedOrigin(files, ORIGIN_SPEEDS[random.below(ORIGIN_SPEEDS.length)]);
+  serveInMemory(t, origin.server);
   const network = new MemoryNetwork();
   const visitors: Rivulet[] = [];
   try {
@@ -46,6 +54,7 @@ async function compareSite(seed: number, peers: number) {
       const peer = await visit();
       for (const { path, isHeld } of files) if (isHeld) await (await peer.fetch(path)).arrayBuffer();
     }
+    if (!files.some(needsPunctualPeers)) network.link = PEER_LINKS[random.below(PEER_LINKS.length)];
     const rivulet = await visit();
     const load = async (get: (url: string, init: RequestInit) => Promise<Response>) => {
       const loads = origin.beginVisit();

@@ -1,8 +1,15 @@
 import { RivuletError } from "#sdk/base/errors.ts";
 import type { ContentId, PeerId } from "#sdk/base/ids.ts";
+import { second } from "#sdk/base/time.ts";
 import type { Connection, ConnectionEvents, Tracker, TrackerEvents, Transport } from "#sdk/engine/ports.ts";
 
 type ConnectOptions = Parameters<Transport["connect"]>[0];
+
+/** One direction of one connection. */
+export interface Link {
+  readonly latencyMs: number;
+  readonly bytesPerSecond: number;
+}
 
 /** One end of a connection in memory. An offer names it, and the answer joins the two. */
 class MemoryConnection implements Connection {
@@ -11,6 +18,7 @@ class MemoryConnection implements Connection {
   readonly #network: MemoryNetwork;
   #other: MemoryConnection | undefined;
   #closed = false;
+  #linkFreeAt = 0;
 
   /** Nothing is ever buffered. */
   readonly bufferedBytes = 0;
@@ -28,8 +36,17 @@ class MemoryConnection implements Connection {
     if (this.#network.loses(frame)) return true;
     // A wire has no shared memory.
     const wired = this.#network.tamper(frame.slice());
-    setImmediate(() => other.#emit(() => other.#events.onFrame(other, wired)));
+    const deliver = () => other.#emit(() => other.#events.onFrame(other, wired));
+    const { link } = this.#network;
+    if (link) setTimeout(deliver, this.#transferMs(frame, link));
+    else setImmediate(deliver);
     return true;
+  }
+
+  #transferMs(frame: Uint8Array, { latencyMs, bytesPerSecond }: Link): number {
+    const now = performance.now();
+    this.#linkFreeAt = Math.max(now, this.#linkFreeAt) + (frame.byteLength * second) / bytesPerSecond;
+    return this.#linkFreeAt - now + latencyMs;
   }
 
   signal(signal: { readonly type?: string; readonly id?: number }): void {
@@ -76,6 +93,8 @@ export class MemoryNetwork {
   handsOut: (peer: PeerId) => boolean = () => true;
   /** What a wire does to a frame. */
   tamper: (frame: Uint8Array) => Uint8Array = (frame) => frame;
+  /** Undefined: frames take no time. Only virtual timers keep them in order. */
+  link: Link | undefined;
   /** Which frames a wire loses. */
   loses: (frame: Uint8Array) => boolean = () => false;
   readonly #connections: MemoryConnection[] = [];

@@ -15,19 +15,42 @@ export interface Seen {
   };
 }
 
+/** How far a request has come. */
+export interface Progress {
+  status?: number;
+  bodyBytes: number;
+  isOver?: boolean;
+}
+
 /** Makes one request. It runs in pages too, so it uses nothing from outside. */
 export async function observe(
   get: (url: string, init: RequestInit) => Promise<Response>,
   { url, range }: GeneratedFile["request"],
+  progress: Progress = { bodyBytes: 0 },
 ): Promise<Seen> {
   try {
     const response = await get(url, range ? { headers: { range } } : {});
-    const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", await response.arrayBuffer()));
+    progress.status = response.status;
+    const reader = response.body?.getReader();
+    const parts: Uint8Array[] = [];
+    for (let read = await reader?.read(); read?.value; read = await reader?.read()) {
+      parts.push(read.value);
+      progress.bodyBytes += read.value.length;
+    }
+    const body = new Uint8Array(progress.bodyBytes);
+    let offset = 0;
+    for (const part of parts) {
+      body.set(part, offset);
+      offset += part.length;
+    }
+    const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", body));
     const headers = [...response.headers].filter(([name]) => !/^(date|connection|keep-alive)$/.test(name));
     const sha256 = Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
     return { response: { status: response.status, headers: Object.fromEntries(headers), sha256 } };
   } catch {
     return {};
+  } finally {
+    progress.isOver = true;
   }
 }
 
@@ -43,6 +66,16 @@ function listedOf({ bytes, request: { range } }: GeneratedFile) {
     .update(bytes.subarray(Number(first), Number(last) + 1))
     .digest("hex");
   return { status: range ? 206 : 200, sha256 };
+}
+
+const isChanged = ({ trouble }: GeneratedFile) => /edited|longer|shorter|deployed/.test(String(trouble));
+
+/**
+ * The fallback for late peers requests a compressed file whole. If that is another version, the page's own request
+ * downloads it again. `assertSame` does not allow for that, so the peers of a site with such a file must not be late.
+ */
+export function needsPunctualPeers(file: GeneratedFile): boolean {
+  return file.isHeld && file.isCompressed && isChanged(file) && file.request.url === file.path;
 }
 
 /**
@@ -67,10 +100,8 @@ export function assertSame(
       what,
     );
   // Only a response shows that the origin has another version than the peers, so the ranges until then are lost.
-  const isStale = canPeersHelp && /edited|longer|shorter|deployed/.test(String(file.trouble));
-  // Of a compressed file, the fallback for late peers requests the whole instead of a range.
-  const fallbackBytes = Math.max(rivulet.load.rangeBytes, file.isCompressed ? plain.load.bytes : 0);
-  const lostBytes = isStale ? Math.min(fallbackBytes, bytes.length) : 0;
+  const isStale = canPeersHelp && isChanged(file);
+  const lostBytes = isStale ? Math.min(rivulet.load.rangeBytes, bytes.length) : 0;
   // A range that began with a peer's bytes ends with a whole piece.
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
   // A download that peers completed is compared with a whole one, not with the half that failed.

@@ -1,10 +1,11 @@
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { setTimeout as pause, setImmediate as turn } from "node:timers/promises";
+import { setImmediate as turn } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { KIB } from "#sdk/base/bytes.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
+import { sleep } from "#sdk/platform/timers.ts";
 import { resourceOf } from "../client/sample.ts";
 import type { GeneratedFile } from "./generated-site.ts";
 
@@ -17,10 +18,18 @@ export interface Load {
   bytes: number;
   /** Those of them in responses to requests with a Range header. */
   rangeBytes: number;
+  openResponses: number;
+}
+
+export interface OriginSpeed {
+  readonly latencyMs: number;
+  /** The pause after each block of a response. */
+  readonly blockMs: number;
 }
 
 export interface GeneratedOrigin {
   readonly url: string;
+  readonly server: Server;
   /** Further responses, such as pages and scripts, by path. */
   readonly others: Map<string, { readonly type: string; readonly body: string | Uint8Array }>;
   /** Begins a visit in which the files have their troubles, and returns what each costs the origin. */
@@ -31,7 +40,10 @@ export interface GeneratedOrigin {
 }
 
 /** Serves a generated site as nginx would: whole files are compressed, ranges are not. Until a visit nothing goes wrong. */
-export async function startGeneratedOrigin(files: readonly GeneratedFile[]): Promise<GeneratedOrigin> {
+export async function startGeneratedOrigin(
+  files: readonly GeneratedFile[],
+  { latencyMs, blockMs }: OriginSpeed = { latencyMs: 0, blockMs: 0 },
+): Promise<GeneratedOrigin> {
   const resources = await Promise.all(
     files.map(({ path, bytes, mediaType }) => resourceOf(path.slice(1), bytes, mediaType)),
   );
@@ -41,19 +53,23 @@ export async function startGeneratedOrigin(files: readonly GeneratedFile[]): Pro
     body: formatManifest({ base: undefined, resources }),
   });
   let loads: Map<GeneratedFile, Load> | undefined;
-  const server = createServer((request, response) => {
+  const server = createServer(async (request, response) => {
+    await sleep(latencyMs);
     const { pathname } = new URL(request.url ?? "", "http://origin");
     const file = files.find(({ path }) => pathname.endsWith(path));
-    if (file) return void serve(file, loads?.get(file), request, response);
+    if (file) return void serve({ file, load: loads?.get(file), blockMs }, request, response);
     const other = others.get(pathname);
     response.writeHead(other ? 200 : 404, { "content-type": other?.type ?? "text/plain" }).end(other?.body);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    server,
     others,
     beginVisit() {
-      loads = new Map(files.map((file) => [file, { requests: [], bytes: 0, rangeBytes: 0 }]));
+      loads = new Map(
+        files.map((file) => [file, { requests: [], bytes: 0, rangeBytes: 0, openResponses: 0 }]),
+      );
       return loads;
     },
     endVisit() {
@@ -68,8 +84,7 @@ export async function startGeneratedOrigin(files: readonly GeneratedFile[]): Pro
 }
 
 async function serve(
-  file: GeneratedFile,
-  load: Load | undefined,
+  { file, load, blockMs }: { file: GeneratedFile; load: Load | undefined; blockMs: number },
   request: IncomingMessage,
   response: ServerResponse,
 ) {
@@ -79,6 +94,10 @@ async function serve(
   if (trouble === "redirect" && !url.startsWith("/moved"))
     return response.writeHead(302, { location: `/moved${url}` }).end();
   load?.requests.push(`${method} ${headers.range ?? ""} ${headers["cache-control"] ?? ""}`.trim());
+  if (load) {
+    load.openResponses++;
+    response.once("close", () => load.openResponses--);
+  }
   // After a silent close Chromium repeats the request on each of its idle connections, whose number is chance.
   // Headers that contradict each other are a network error too, and are not retried.
   if (trouble === "dropped" && headers["user-agent"]?.includes("Chrome"))
@@ -86,7 +105,7 @@ async function serve(
   if (trouble === "dropped") return response.destroy();
   if (typeof trouble === "number")
     return response.writeHead(trouble, { "retry-after": "1", "content-type": "text/plain" }).end("Not now.");
-  if (trouble === "slow") await pause(150);
+  if (trouble === "slow") await sleep(150);
 
   const isOther = url.replace("/moved", "") !== file.path;
   const isChanged = /edited|longer|shorter/.test(trouble) || (trouble === "deployed" && load?.bytes !== 0);
@@ -122,7 +141,8 @@ async function serve(
     if (load) load.bytes += block.length;
     if (load && headers.range) load.rangeBytes += block.length;
     await new Promise((resolve) => response.write(block, resolve));
-    await (trouble === "slow" ? pause(5) : turn());
+    const pauseMs = trouble === "slow" ? 5 : blockMs;
+    await (pauseMs > 0 ? sleep(pauseMs) : turn());
   }
   return trouble === "broken" ? response.socket?.end() : response.end();
 }
