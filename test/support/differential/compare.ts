@@ -71,11 +71,15 @@ function listedOf({ bytes, request: { range } }: GeneratedFile) {
 const isChanged = ({ trouble }: GeneratedFile) => /edited|longer|shorter|deployed/.test(String(trouble));
 
 /**
- * The fallback for late peers requests a compressed file whole. If that is another version, the page's own request
- * downloads it again. `assertSame` does not allow for that, so the peers of a site with such a file must not be late.
+ * Late peers can cost a second download of two kinds of file. The fallback requests a compressed one whole, and if that
+ * has changed, the page's own request follows. An origin that ignores `Range` sends all of it for each overdue piece.
+ * `assertSame` allows for neither, so the peers of a site with such a file must not be late.
  */
 export function needsPunctualPeers(file: GeneratedFile): boolean {
-  return file.isHeld && file.isCompressed && isChanged(file) && file.request.url === file.path;
+  if (!file.isHeld || file.request.url !== file.path) return false;
+  return (
+    (file.isCompressed && isChanged(file)) || (file.ranges === "none" && file.bytes.length > PIECE_BYTES)
+  );
 }
 
 /**
