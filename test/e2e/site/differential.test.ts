@@ -115,7 +115,8 @@ for (const seed of SEEDS)
       return files.map((file, at) => ({ seen: seen[at] ?? {}, load: loads.get(file) ?? assert.fail() }));
     };
     const plain = await visit(await open("/plain.html"), "fetch");
-    for (const count of [0, seed % 3 === 0 ? 3 : 1]) {
+    const peerCount = seed % 3 === 0 ? 3 : 1;
+    for (const count of isFull ? [0, peerCount] : [peerCount]) {
       while (peers.length < count) {
         const peer = await open("/script.html");
         await connected(peer, peers.length);

@@ -10,6 +10,7 @@ import {
 } from "#sdk/client/segments/segment-copy.ts";
 import { guardedSource } from "#sdk/video/players/guarded-source.ts";
 import { copying } from "#sdk/video/players/hls-copy.ts";
+import { fullTest } from "#test/support/full.ts";
 
 const URL = "https://cdn.example/1.m4s";
 const playback = { dueInMs: 0 };
@@ -75,9 +76,9 @@ const CASES = [
   ],
 ] as [string, { range?: string; sent?: string; status?: number; size?: number }, object][];
 
-for (const [way, load] of Object.entries(WAYS))
+for (const [at, [way, load]] of Object.entries(WAYS).entries())
   for (const [name, { range, sent, status = 206, size = 5 }, expected] of CASES)
-    test(`${name}, by ${way}`, async (t) => {
+    (size > MIB && at > 0 ? fullTest : test)(`${name}, by ${way}`, async (t) => {
       const response = new Response(new Uint8Array(size), {
         status,
         headers: sent ? { "content-range": sent } : {},
