@@ -1,40 +1,61 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
-import { casesOf } from "../../support/full.ts";
+import { fullTest } from "#test/support/full.ts";
+import { seedsOf } from "#test/support/seeds.ts";
 import { type BufferPlan, bufferRound, randomBufferPlan } from "./buffer-round.ts";
-
-/**
- * In the live round of seed 44, a peer falls silent just after the origin request was cancelled for it. In that of 48, one sample makes
- * the origin look slow. In the VOD round of 14, the first segment is slow.
- */
-const SEEDS = casesOf([...new Set([48, 44, 14, ...Array.from({ length: 150 }, (_, at) => at + 1)])]);
 
 function both(plan: BufferPlan) {
   const [shared, plain] = [bufferRound(plan, true), bufferRound(plan, false)];
   return { shared, plain, message: JSON.stringify({ plan, shared, plain }) };
 }
 
-for (const seed of SEEDS) {
+/** Returns what the peers have sent. */
+function fillsInTime(plan: BufferPlan): number {
+  const { shared, plain, message } = both(plan);
+  assert.ok(shared.filledAfterMs <= plain.filledAfterMs + 15 * second, message);
+  assert.ok(shared.stalledMs <= plain.stalledMs, message);
+  return shared.fromPeers;
+}
+
+function keepsItsMean(plan: BufferPlan): void {
+  const { shared, plain, message } = both(plan);
+  assert.ok(shared.meanBufferMs >= 0.6 * plain.meanBufferMs, message);
+  assert.ok(shared.stalledMs <= plain.stalledMs, message);
+}
+
+for (const seed of seedsOf({ quick: 0 })) {
   test(`beside any peers a VOD buffer fills at most 15 s later, seed ${seed}`, () => {
-    const { shared, plain, message } = both(randomBufferPlan(seed, false));
-    assert.ok(shared.filledAfterMs <= plain.filledAfterMs + 15 * second, message);
-    assert.ok(shared.stalledMs <= plain.stalledMs, message);
+    fillsInTime(randomBufferPlan(seed, false));
   });
 
-  test(`beside any peers a live buffer keeps 60 % of its mean, seed ${seed}`, () => {
-    const { shared, plain, message } = both(randomBufferPlan(seed, true));
-    assert.ok(shared.meanBufferMs >= 0.6 * plain.meanBufferMs, message);
-    assert.ok(shared.stalledMs <= plain.stalledMs, message);
-  });
+  test(`beside any peers a live buffer keeps 60 % of its mean, seed ${seed}`, () =>
+    keepsItsMean(randomBufferPlan(seed, true)));
 }
+
+fullTest("seed 14: a VOD buffer fills in time although the first segment is slow", () => {
+  fillsInTime(randomBufferPlan(14, false));
+});
+
+fullTest(
+  "seed 44: a live buffer holds when a peer falls silent just after the origin request was cancelled for it",
+  () => keepsItsMean(randomBufferPlan(44, true)),
+);
+
+test("seed 48: a live buffer holds when one sample makes the origin look slow", () =>
+  keepsItsMean(randomBufferPlan(48, true)));
 
 const PLAN = { seed: 1, mbit: 1.5, segmentMs: 2 * second, targetMs: 30 * second, downlink: 10 };
 
-test("a peer whose uplink has a third of the bit rate sends most of what it can", () => {
+test("a peer whose uplink has a third of the bit rate sends most of what it can, and a VOD buffer fills in time", () => {
   const peers = [{ uplink: 1 / 3, fate: "stays", afterMs: 0 }] as const;
-  const { fromPeers } = bufferRound({ ...PLAN, isLive: false, peers }, true);
+  const fromPeers = fillsInTime({ ...PLAN, isLive: false, peers });
   assert.ok(fromPeers > 0.75 / 3, `${fromPeers}`);
+});
+
+test("a live buffer keeps 60 % of its mean beside a peer that makes each request lag a little more", () => {
+  const peers = [{ uplink: 0.8, fate: "stays", afterMs: 0 }] as const;
+  keepsItsMean({ ...PLAN, mbit: 1, downlink: 20, isLive: true, segmentsBehind: 5, peers });
 });
 
 test("a peer whose promise came to nothing is not waited for again", () => {

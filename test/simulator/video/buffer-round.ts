@@ -23,6 +23,8 @@ export interface BufferPlan {
   readonly mbit: number;
   readonly segmentMs: number;
   readonly targetMs: number;
+  /** A live player's distance from the live edge. Default: hls.js's three. */
+  readonly segmentsBehind?: number;
   /** The viewer's downlink, as a multiple of the bit rate. */
   readonly downlink: number;
   /** `uplink`: likewise. `afterMs`: from the viewer's arrival until the peer's fate. */
@@ -53,12 +55,12 @@ export function randomBufferPlan(seed: number, isLive: boolean): BufferPlan {
 
 /** One viewer's buffer beside peers that are slow or fail, or without Rivulet. */
 export function bufferRound(plan: BufferPlan, hasRivulet: boolean) {
-  const { seed, isLive, mbit, segmentMs, targetMs, downlink } = plan;
+  const { seed, isLive, mbit, segmentMs, targetMs, downlink, segmentsBehind = 3 } = plan;
   const world = new World({ seed, host: { sharesFiles: isLive }, options: { checked: false } });
   const { queue } = world;
   const ladder = { bytesPerSecond: [mbit * MBIT], segmentMs };
   const recording = new Recording(ladder, Math.ceil((4 * WATCHED_MS) / segmentMs));
-  const broadcast = isLive && new Broadcast(queue, { ladder, behindMs: 3 * segmentMs });
+  const broadcast = isLive && new Broadcast(queue, { ladder, behindMs: segmentsBehind * segmentMs });
   const playlistOf = (host: SimHost): Playlist =>
     broadcast ? new ServicePlaylist(world, host, broadcast) : recording.playlist();
 

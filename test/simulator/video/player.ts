@@ -5,6 +5,7 @@ import { SegmentHistory } from "#sdk/client/segments/segment-history.ts";
 import { type Predictor, SegmentPredictor } from "#sdk/client/segments/segment-predictor.ts";
 import { setupWaitMs } from "#sdk/client/setup-wait.ts";
 import { segmentLateMs } from "#sdk/engine/transfer/segment-deadline.ts";
+import { bufferTarget } from "#sdk/video/players/segment-source.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { SimHost } from "../sim-host.ts";
 import { type Playlist, type SegmentName, segmentBytes } from "./playlist.ts";
@@ -202,10 +203,8 @@ export class SimPlayer {
     this.#rendition = rendition;
     const playback = { dueInMs: this.bufferMs };
     const since = this.#queue.now;
-    const { newest = Number.POSITIVE_INFINITY, advancedAt = since, ladder } = this.#playlist;
-    const newestDueInMs = playback.dueInMs + (newest - this.next) * ladder.segmentMs;
-    const ageMs = Math.min(since - advancedAt, ladder.segmentMs);
-    const targetMs = Math.min(this.#options.maxBufferMs, newestDueInMs + ageMs);
+    const { ladder } = this.#playlist;
+    const targetMs = this.#reportedTargetMs();
     const segment = { rendition: this.#rendition, index: this.next };
     this.#options.onRequest?.(segment);
     const dueInMs = () => later(playback, this.#queue.now - since).dueInMs;
@@ -225,6 +224,20 @@ export class SimPlayer {
     if (!isAhead || this.#engine !== "loading") return begin();
     this.#waiting.push(begin);
     this.#queue.after(setupWaitMs(playback), begin);
+  }
+
+  /** The buffer target that the engine is told. For a live stream, the players' adapters compute it. */
+  #reportedTargetMs(): number {
+    const { maxBufferMs } = this.#options;
+    const { newest, advancedAt = this.#queue.now, ladder } = this.#playlist;
+    if (newest === undefined) return maxBufferMs;
+    const live = {
+      newestStart: (this.bufferMs + (newest - this.next) * ladder.segmentMs) / second,
+      age: (this.#queue.now - advancedAt) / second,
+      window: 0,
+    };
+    const buffering = { duration: ladder.segmentMs / second, goal: maxBufferMs / second, live };
+    return bufferTarget({ currentTime: 0, playbackRate: 1 }, buffering).targetMs ?? maxBufferMs;
   }
 
   #loadEngine(): void {
