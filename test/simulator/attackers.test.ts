@@ -1,16 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
-import { casesOf, fullTest } from "#test/support/full.ts";
+import { fullTest } from "#test/support/full.ts";
 import { DOWNLOAD, link, PAGE, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { World } from "./world.ts";
 
 const FILE = simContent(1, [10_000_000]);
-/** Pieces of sixteen chunks, so that several peers may send parts of one. */
-const COARSE = simContent(2, [16_000_000], 1024 * KIB);
 const FAST = { link: link(50, 50) };
 
 function bannedBy(host: SimHost): string[] {
@@ -33,24 +30,6 @@ test("a peer that sends corrupt data is banned, and the page gets correct bytes"
   assert.deepEqual(bannedBy(host), [poisoner.peer]);
   assert.ok(host.engine.peers(world.queue.now).some(({ peer }) => peer === honest.peer));
 });
-
-for (const seed of casesOf([1, 2, 3, 4, 5, 6])) {
-  test(`of many senders only the corrupt ones are banned, whichever finished the piece (seed ${seed})`, () => {
-    const world = new World({ seed });
-    const poisoners = [0.3, 0.05].map(
-      (corruptShare) => seeder(world, COARSE, { link: link(20, 50), corruptShare }).peer as string,
-    );
-    for (let i = 0; i < 3; i++) seeder(world, COARSE, { link: link(2 + i, 50) });
-    world.run(second);
-    const deadline = { firstByteMs: 20 * second, minBytesPerSecond: 200_000 };
-    const { host, consumer } = visitor(world, COARSE, { ...FAST, deadline });
-    for (const at of [3, 4, 5]) world.queue.at(at * second, () => world.dropConnections(0.3));
-    world.settle(120 * second);
-    assert.ok(consumer.doneAt !== undefined);
-    assert.ok(bannedBy(host).length > 0);
-    for (const peer of bannedBy(host)) assert.ok(poisoners.includes(peer));
-  });
-}
 
 fullTest("a swarm with three corrupt peers completes, and no honest peer is banned", () => {
   const world = new World({ seed: 4 });

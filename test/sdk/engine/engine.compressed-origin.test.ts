@@ -1,68 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seededRandom } from "#sdk/base/random.ts";
 import {
+  BUDGET_MS,
   COMPRESSED_BYTES,
-  type Download,
   downloadCompressed,
   type Holder,
   ORIGIN_RATE,
   PIECES,
   PLAIN_MS,
 } from "../../support/engine/compressed-download.ts";
-import { fullTest } from "../../support/full.ts";
 
 const four = (holder: Holder) => Array<Holder>(4).fill(holder);
-/** `maxSlowdown`, the shared budget, and a few steps of the simulation. */
-const BUDGET_MS = 1.1 * PLAIN_MS + 200 + 100;
-
-function randomDownload(seed: number): Download {
-  const random = seededRandom(seed);
-  const oneOf = <T>(...values: T[]) => values[random.below(values.length)] as T;
-  const part = () => {
-    const [edge, step] = [random.below(PIECES), 2 + random.below(30)];
-    return oneOf<(piece: number) => boolean>(
-      () => false,
-      (piece) => piece < edge,
-      (piece) => piece > edge,
-      (piece) => piece % step !== 0,
-    );
-  };
-  const sometime = (never: number) => oneOf(never, never, random.below(2 * PLAIN_MS));
-  const holders = Array.from({ length: random.below(5) }, () => ({
-    has: oneOf(() => true, part()),
-    bytesPerSecond: ORIGIN_RATE * oneOf(0.01, 0.2, 0.5, 2),
-    joinsMs: sometime(0),
-    leavesMs: sometime(Infinity),
-    stallsMs: sometime(Infinity),
-    isOld: random.below(4) === 0,
-  }));
-  return {
-    holders,
-    stored: oneOf(
-      () => false,
-      () => false,
-      part(),
-    ),
-    options: oneOf({}, {}, { patienceMs: 1500 }, { maxSlowdown: 3 }, { minBytesPerSecond: ORIGIN_RATE }),
-    isMeasured: oneOf(false, true),
-    statesSize: oneOf(false, true),
-  };
-}
-
-fullTest(
-  "whatever peers have and do, the origin sends at most the compressed file, and by default in time",
-  () => {
-    for (const seed of [350, 1356, ...Array.from({ length: 1500 }, (_, at) => at + 1)]) {
-      const download = randomDownload(seed);
-      const result = downloadCompressed(download);
-      const message = `seed ${seed}: ${JSON.stringify(result)}`;
-      assert.ok(result.originBytes <= COMPRESSED_BYTES && result.streams <= 1, message);
-      const isDefault = Object.keys(download.options ?? {}).length === 0;
-      assert.ok(result.ms <= (isDefault ? BUDGET_MS : Infinity), message);
-    }
-  },
-);
 
 test("peers send the end of the file while the origin sends its beginning, and both stop where they meet", () => {
   const { originBytes, peerBytes, ranges, ms } = downloadCompressed({

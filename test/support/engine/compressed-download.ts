@@ -16,6 +16,8 @@ export const COMPRESSED_BYTES = SIZE_BYTES * RATIO;
 export const ORIGIN_RATE = 2 * MIB;
 /** How long the file takes without Rivulet. */
 export const PLAIN_MS = (COMPRESSED_BYTES * second) / ORIGIN_RATE;
+/** `maxSlowdown`, the shared budget, and a few steps of the simulation. */
+export const BUDGET_MS = 1.1 * PLAIN_MS + 200 + 100;
 const STEP_MS = 20;
 
 export interface Holder {
