@@ -1,4 +1,4 @@
-// npm run sim -- SCENARIO, or npm run sim -- ablation: see test/simulator/README.md.
+// npm run sim -- SCENARIO, goals or ablation: see test/simulator/README.md.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { root } from "./root.mjs";
@@ -36,16 +36,17 @@ async function simulate() {
 /** Bundles to plain JavaScript: tsx wraps each function to keep its name, which would take 50 % longer. */
 async function bundle() {
   const { build } = await import("esbuild");
-  const isAblation = process.argv[2] === "ablation";
+  const folder = ["ablation", "goals"].find((command) => command === process.argv[2]) ?? "tool";
   const plugins = [packagesOutside];
-  if (isAblation || process.argv.some((word) => word.startsWith("--without"))) {
+  if (folder === "ablation" || process.argv.some((word) => word.startsWith("--without"))) {
     const { tsImport } = await import("tsx/esm/api");
     plugins.push((await tsImport("../test/simulator/ablation/instrument.ts", import.meta.url)).ruleSwitches);
   }
-  const outfile = join(root, "node_modules/.cache/rivulet/sim.mjs");
+  // Threads load the bundle when they start, so another command must not replace it.
+  const outfile = join(root, `node_modules/.cache/rivulet/sim-${folder}.mjs`);
   await build({
     absWorkingDir: root,
-    entryPoints: [`test/simulator/${isAblation ? "ablation" : "tool"}/main.ts`],
+    entryPoints: [`test/simulator/${folder}/main.ts`],
     outfile,
     bundle: true,
     platform: "node",

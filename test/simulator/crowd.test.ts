@@ -6,10 +6,8 @@ import { crowd, metrics, seeder, summary } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import { World } from "./world.ts";
 
-const VISITORS = 60;
-/** The video's size. */
-const MB = isFull ? 20 : 8;
-const VIDEO = simContent(1, [MB * 1e6]);
+const VISITORS = 16;
+const VIDEO = simContent(1, [8_000_000]);
 
 function crowded(seed: number, count: number): World {
   const world = new World({ seed });
@@ -17,32 +15,22 @@ function crowded(seed: number, count: number): World {
   return world;
 }
 
-fullTest(
-  `${VISITORS} visitors within 5 s all get ${MB} MB, and fewer than 1 in 10 copies leaves the origin`,
-  (context) => {
-    const world = crowded(1, VISITORS);
-    world.settle(120 * second);
-    const measured = metrics(world, VIDEO);
-    context.diagnostic(summary(measured));
-    assert.equal(world.consumers.filter(({ doneAt }) => doneAt !== undefined).length, VISITORS);
-    // Once gossip has spread the origin fetchers, they fetch for all. Until then each peer knows only 8 to 12 others.
-    assert.ok(measured.copies < VISITORS / 10, summary(measured));
-    assert.ok(measured.peerWaste < 0.12 && measured.originWaste * measured.copies < 0.6, summary(measured));
-    // First bytes may wait for peers, but not much past their deadline.
-    for (const { firstByteAt, startedAt, want } of world.consumers) {
-      assert.ok("firstByteMs" in want.deadline);
-      assert.ok((firstByteAt ?? 0) - startedAt < want.deadline.firstByteMs + 1 * second);
-    }
-  },
-);
+fullTest("visitors who come within 5 s all finish, and wait for peers not much past their deadline", () => {
+  const world = crowded(1, VISITORS);
+  world.settle(120 * second);
+  assert.equal(world.consumers.filter(({ doneAt }) => doneAt !== undefined).length, VISITORS);
+  for (const { firstByteAt, startedAt, want } of world.consumers) {
+    assert.ok("firstByteMs" in want.deadline);
+    assert.ok((firstByteAt ?? 0) - startedAt < want.deadline.firstByteMs + 1 * second);
+  }
+});
 
 fullTest(
-  `${VISITORS} visitors of whom 5 % lose each connection every 5 s all get ${MB} MB, no verified piece twice`,
-  (context) => {
+  "visitors who lose 5 % of their connections each second all finish, and get no verified piece twice",
+  () => {
     const world = crowded(2, VISITORS);
-    for (let at = 5; at < 60; at += 5) world.queue.at(at * second, () => world.dropConnections(0.05));
+    for (let at = 5; at < 60; at++) world.queue.at(at * second, () => world.dropConnections(0.05));
     world.settle(120 * second);
-    context.diagnostic(summary(metrics(world, VIDEO)));
     assert.equal(world.consumers.filter(({ doneAt }) => doneAt !== undefined).length, VISITORS);
     const pieces = world.events.filter(({ type }) => type === "piece");
     assert.equal(pieces.length, VISITORS * VIDEO.geometry.pieceCount);
@@ -74,18 +62,19 @@ fullTest("under churn, every remaining visitor finishes", () => {
 });
 
 fullTest("with two upload slots, peers are choked in turn and still get everything from each other", () => {
+  const video = simContent(1, [20_000_000]);
   const world = new World({ seed: 6 });
   const engine = { uploadSlots: 2 };
-  seeder(world, VIDEO, { engine, link: { upBytesPerSecond: 5e6, downBytesPerSecond: 5e6, latencyMs: 20 } });
+  seeder(world, video, { engine, link: { upBytesPerSecond: 5e6, downBytesPerSecond: 5e6, latencyMs: 20 } });
   world.run(1 * second);
   for (let i = 0; i < 10; i++) {
     const host = world.join({ engine });
-    host.add(VIDEO);
-    host.want(VIDEO, { deadline: { firstByteMs: 60 * second, minBytesPerSecond: 100_000 } });
+    host.add(video);
+    host.want(video, { deadline: { firstByteMs: 60 * second, minBytesPerSecond: 100_000 } });
   }
   world.settle(300 * second);
   assert.equal(world.wanting.length, 0);
-  const measured = metrics(world, VIDEO);
+  const measured = metrics(world, video);
   assert.ok(measured.offload > 0.9, summary(measured));
   assert.ok(world.hosts.some(({ checker }) => (checker?.chokes ?? 0) > 0));
 });

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
-import { fullTest, isFull } from "#test/support/full.ts";
+import { fullTest } from "#test/support/full.ts";
 import { crowd, DOWNLOAD, link, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { World } from "./world.ts";
 
-const VIDEO = simContent(1, [isFull ? 20_000_000 : 12_000_000]);
+const VIDEO = simContent(1, [20_000_000]);
 const FILE = simContent(2, [4_000_000]);
 const FAST = { link: link(50, 50) };
 const LATE_DEADLINE = { firstByteMs: 600 * second, minBytesPerSecond: 1 };

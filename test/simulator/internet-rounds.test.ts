@@ -157,22 +157,3 @@ for (const [round, world, changes, max] of casesOf(VIDEO, 2)) {
     assert.ok(wasted <= 0.15, `${wasted} of the peers' bytes were not used`);
   });
 }
-
-/** Copies that four Chromium viewers cost in `npm run bench -- internet vod,live`; see README.md. */
-const IN_BROWSERS: readonly [typeof vodRound, ProfileName, copies: number][] = [
-  [vodRound, "city", 1.16],
-  [liveRound, "city", 1],
-  [vodRound, "continent", 1.97],
-  [liveRound, "continent", 1.21],
-  [vodRound, "far", 3.06],
-  [liveRound, "far", 3.14],
-];
-for (const [round, world, inBrowsers] of IN_BROWSERS)
-  fullTest(
-    `simulated ${round === vodRound ? "VOD" : "live"} copies in the ${world} world are within 15 % of the browsers'`,
-    () => {
-      // Under packet loss, seeds differ by up to a quarter.
-      const copies = mean(Array.from({ length: 24 }, (_, at) => round(world, { seed: at + 1 }).copies));
-      assert.ok(Math.abs(copies / inBrowsers - 1) <= 0.15, `${copies} against ${inBrowsers}`);
-    },
-  );

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { casesOf, fullTest } from "../../support/full.ts";
-import { HD_KBIT } from "../video/playlist.ts";
 import { type EventSettings, eventWorld, FULL_ORIGIN_KBIT } from "./event-world.ts";
 import { measure } from "./measure.ts";
 import { Show } from "./show.ts";
@@ -36,24 +35,6 @@ fullTest(
     for (const { renditions, downSwitches } of players) assert.ok(downSwitches <= 4, renditions.join(""));
   },
 );
-
-fullTest("a large audience of distant peers keeps the best rendition of a fast origin", () => {
-  const { offload, topShare, stallRatio } = run(30, { homes: "far", originMbit: 200 });
-  assert.ok(offload > 0.15 && topShare >= 0.8 && stallRatio === 0, `${offload} ${topShare} ${stallRatio}`);
-});
-
-fullTest("200 viewers who join within a minute play the best rendition from an origin for ten", () => {
-  const { offload, topShare, stallRatio } = run(200, {});
-  assert.ok(offload >= 0.9 && topShare >= 0.9 && stallRatio <= 0.01, `${offload} ${topShare} ${stallRatio}`);
-});
-
-fullTest("200 viewers of HD video take 92 % of it from each other, at the plain player's bit rate", () => {
-  const settings = { kbit: HD_KBIT, originMbit: 4000 };
-  const { offload, meanMbit, stalls } = run(200, settings);
-  assert.ok(offload >= 0.92, `${offload}`);
-  assert.ok(meanMbit >= 0.99 * run(200, settings, false).meanMbit, `${meanMbit}`);
-  assert.equal(stalls, 0);
-});
 
 fullTest("a live audience that joins one by one does not become a chain", () => {
   const { players } = run(80, { kbit: [100], originMbit: 100, seconds: 45 });

@@ -12,7 +12,7 @@ export function runWorld(name: WorldName, onShare: (share: number) => void = () 
 }
 
 /** As `scripts/sim.mjs` gives the main thread. */
-const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 8192, maxYoungGenerationSizeMb: 384 };
+export const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 8192, maxYoungGenerationSizeMb: 384 };
 
 /** Runs worlds on all cores, in their order. Each thread runs the simulator's own bundle, which calls `serveWorlds`. */
 export async function runWorlds<const Names extends readonly WorldName[]>(

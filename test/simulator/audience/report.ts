@@ -1,4 +1,5 @@
 import { second } from "#sdk/base/time.ts";
+import type { Goal } from "../tool/goal.ts";
 import type { Metric, ScenarioResult } from "../tool/scenario.ts";
 import { mean, type ShowResult } from "./measure.ts";
 
@@ -7,7 +8,7 @@ export function ratio(value: number, baseline: number): number {
   return value === baseline ? 1 : value / baseline;
 }
 
-export function offloadMetrics(prefix: string, result: ShowResult, goal: string): Metric[] {
+export function offloadMetrics(prefix: string, result: ShowResult, goal: Goal): Metric[] {
   const name = `${prefix}Offload`;
   return [
     {
@@ -31,7 +32,7 @@ export function qualityMetrics(
   plain: ShowResult,
   limit: number,
 ): Metric[] {
-  const goal = `≤ ${limit}`;
+  const goal: Goal = `≤ ${limit}`;
   const overNone = (name: string, of: (result: ShowResult) => number) => ({
     name: `${prefix}${name}OverNone`,
     value: ratio(of(shared), of(plain)),

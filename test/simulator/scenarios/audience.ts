@@ -2,7 +2,7 @@ import { runWorlds } from "../audience/jobs.ts";
 import { loadMetrics, offloadMetrics, qualityMetrics, ratio, scenarioResult } from "../audience/report.ts";
 import { sizeChart } from "../audience/size-chart.ts";
 import { PAIRS_BY_NAT, type ProgrammeName, type WorldName } from "../audience/worlds.ts";
-import type { Scenario, ScenarioRun } from "../tool/scenario.ts";
+import type { Metric, Scenario, ScenarioRun } from "../tool/scenario.ts";
 
 export const audienceIdeal: Scenario = {
   name: "audience-ideal",
@@ -17,7 +17,7 @@ export const audienceIdeal: Scenario = {
       ],
       progress,
     );
-    const metrics = [
+    const metrics: Metric[] = [
       ...offloadMetrics("vod", vod, "≥ 0.985"),
       ...offloadMetrics("live", live, "≥ 0.95"),
       { name: "stalls", value: vod.stalls + live.stalls, meaning: "of all viewers together" },
@@ -58,7 +58,7 @@ export const audience: Scenario = {
         { name: `${prefix}Offload${sizes[at]}`, value: offload, meaning: `with ${sizes[at]} viewers` },
         { name: `${prefix}StallRatio${sizes[at]}`, value: stallRatio, meaning: `with ${sizes[at]} viewers` },
       ]);
-    const metrics = [
+    const metrics: Metric[] = [
       ...offloadMetrics("live", live, "≥ 0.85"),
       ...qualityMetrics("live", live, plainLive, 1.02),
       ...loadMetrics("live", live),
@@ -86,7 +86,7 @@ export const lowLatency: Scenario = {
   async run(run) {
     const world = internet("low-latency", run);
     const [live, plain] = await runWorlds([world, { ...world, hasPeers: false }], run.progress);
-    const metrics = [
+    const metrics: Metric[] = [
       ...offloadMetrics("live", live, "≥ 0.6"),
       ...qualityMetrics("live", live, plain, 1.02),
       { name: "latencyMs", value: live.latencyMs, meaning: "mean distance from the camera at the end" },

@@ -3,7 +3,7 @@ import { runWorlds } from "../audience/jobs.ts";
 import { mean, type ShowResult } from "../audience/measure.ts";
 import { scenarioResult } from "../audience/report.ts";
 import { SITE_VIEWERS, streamBytesPerSecond, type WorldName } from "../audience/worlds.ts";
-import type { Scenario } from "../tool/scenario.ts";
+import type { Metric, Scenario } from "../tool/scenario.ts";
 
 /** For each site, what came in over its link ÷ one stream in the best rendition. */
 export function siteCopies({ siteBytes, spanMs }: ShowResult, world: WorldName): number[] {
@@ -25,7 +25,7 @@ export const office: Scenario = {
     } as const;
     const [shared, plain] = await runWorlds([world, { ...world, hasPeers: false }], progress);
     const copies = siteCopies(shared, world);
-    const metrics = [
+    const metrics: Metric[] = [
       {
         name: "copiesPerSite",
         value: mean(copies),

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isFull } from "#test/support/full.ts";
 import { talkingRoom } from "./room.ts";
 
 async function metricsOf(seed: number, peers: number) {
@@ -8,8 +7,8 @@ async function metricsOf(seed: number, peers: number) {
   return Object.fromEntries(metrics.map(({ name, value }) => [name, value]));
 }
 
-test("a fifth of a large room vanishes, and the others get every message in about one copy", async () => {
-  const metrics = await metricsOf(1, isFull ? 200 : 30);
+test("a fifth of a room of 30 vanishes, and the others get every message in about one copy", async () => {
+  const metrics = await metricsOf(1, 30);
   const { copies = 0, lost, repeated, lastLeaveSeconds = 99, maxNeighbours = 99 } = metrics;
   assert.deepEqual({ lost, repeated }, { lost: 0, repeated: 0 });
   assert.ok(

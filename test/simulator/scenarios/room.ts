@@ -68,11 +68,11 @@ export async function talkingRoom({ seed, peers, progress }: ScenarioRun): Promi
         goal: "≤ 1.3",
         meaning: "of each message that reach a member who stays",
       },
-      { name: "lost", value: due - distinct, goal: "0", meaning: `of ${due} deliveries` },
+      { name: "lost", value: due - distinct, goal: "= 0", meaning: `of ${due} deliveries` },
       {
         name: "repeated",
         value: heard.length - distinct,
-        goal: "0",
+        goal: "= 0",
         meaning: "messages that a page got twice",
       },
       {

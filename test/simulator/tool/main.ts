@@ -22,6 +22,7 @@ else if ("problem" in options) {
 event and evening also take --up MBIT, --segment SECONDS and --seconds N. event takes --origin MBIT,
   --homes city|continent|far|mixed, --hashes service|manifest and --scripts cdn|origin. evening takes --fades on|off.
 catalogue takes --minutes N, the length of its titles, and --seconds N, the time that counts.
+npm run sim -- goals [NAME…] runs worlds of fixed sizes, and fails if one misses a goal. Its --help lists them.
 npm run sim -- ablation [--without RULES] [--together] [--trials NAMES] [--seeds N] [--scale N] tries the engine
   without each of its tuning rules.`);
   process.exitCode = 2;

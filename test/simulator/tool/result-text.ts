@@ -1,6 +1,7 @@
 import { second } from "#sdk/base/time.ts";
+import { isMissed } from "./goal.ts";
 import { percentile } from "./percentile.ts";
-import type { Scenario, ScenarioResult } from "./scenario.ts";
+import type { Metric, Scenario, ScenarioResult } from "./scenario.ts";
 
 /** A result, and what it cost to get it. */
 export interface FinishedRun {
@@ -16,9 +17,6 @@ export interface FinishedRun {
 
 /** For people: each metric with its goal, then completion times beside the bound. */
 export function table({ result, wallSeconds, cpuSeconds, peakRssBytes }: FinishedRun): string {
-  const rows = [["metric", "measured", "goal", "meaning"]];
-  for (const { name, value, goal, meaning } of result.metrics)
-    rows.push([name, number(value), goal ?? "", meaning]);
   const bound = result.boundMs === undefined ? [] : [(result.boundMs / second).toFixed(2)];
   const heading = `${result.completed?.toLowerCase() ?? "completion"}, s`;
   const times = [[heading, "p50", "p90", "p99", "last", ...bound.map(() => "fluid bound")]];
@@ -31,7 +29,17 @@ export function table({ result, wallSeconds, cpuSeconds, peakRssBytes }: Finishe
       ? ` at ${number(stepsPerSecond(result))} a second, in ${(result.stepMs / second).toFixed(1)} s`
       : "";
   const cost = `${result.steps} engine steps${engines}; ${wallSeconds.toFixed(1)} s of wall time; ${cpuSeconds.toFixed(1)} s of CPU time; ${(peakRssBytes / 2 ** 20).toFixed(0)} MiB peak memory`;
-  return `\n${columns(rows)}\n\n${columns(times)}\n\n${cost}`;
+  return `\n${metricTable(result.metrics)}\n\n${columns(times)}\n\n${cost}`;
+}
+
+export function metricTable(metrics: readonly Metric[]): string {
+  const rows = [["metric", "measured", "goal", "", "meaning"]];
+  for (const metric of metrics) {
+    const { name, value, goal, meaning } = metric;
+    const verdict = isMissed(metric) ? "MISSED" : "met";
+    rows.push([name, number(value), goal ?? "", goal ? verdict : "", meaning]);
+  }
+  return columns(rows);
 }
 
 /** For programs: one line of JSON. */

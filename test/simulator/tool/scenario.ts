@@ -1,4 +1,5 @@
 import type { EventSettings } from "../audience/event-world.ts";
+import type { Goal } from "./goal.ts";
 
 /** Receives the progress of a run: the share of its work that is done, and what it does now. */
 export type Progress = (share: number, doing: string) => void;
@@ -18,8 +19,7 @@ export interface Metric {
   readonly name: string;
   readonly value: number;
   readonly meaning: string;
-  /** The goal, such as "≤ 1.05"; undefined when there is none. */
-  readonly goal?: string;
+  readonly goal?: Goal;
 }
 
 /** Some numbers under a name, for the chart. */

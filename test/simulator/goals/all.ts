@@ -1,0 +1,14 @@
+import { AUDIENCE_GOALS } from "./audiences.ts";
+import { CALIBRATION_GOALS } from "./calibration.ts";
+import { DOWNLOAD_GOALS } from "./downloads.ts";
+import { EVENT_GOALS } from "./events.ts";
+import type { GoalWorld } from "./goal-world.ts";
+import { OVERLAY_GOALS } from "./overlays.ts";
+
+export const GOAL_WORLDS: readonly GoalWorld[] = [
+  ...EVENT_GOALS,
+  ...AUDIENCE_GOALS,
+  ...DOWNLOAD_GOALS,
+  ...OVERLAY_GOALS,
+  ...CALIBRATION_GOALS,
+];
