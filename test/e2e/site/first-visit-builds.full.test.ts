@@ -5,13 +5,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { build } from "esbuild";
-import { MIB } from "#sdk/base/bytes.ts";
 import { filesIn, plant } from "#test/support/cli/run-cli.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { root } from "../../../scripts/root.mjs";
 import { program } from "../../../scripts/setup/programs.mjs";
-import { HEAD, openPreparedSite } from "./support/first-visit.ts";
+import { HEAD, LARGE_BYTES, openPreparedSite, STALL_BYTES } from "./support/first-visit.ts";
 
 /** Visits a build beside a peer that has its large file. Returns the page's title, once the page has set one. */
 async function titleOf(
@@ -21,11 +20,10 @@ async function titleOf(
 ): Promise<string> {
   const site = await openPreparedSite(t, { ...files, "empty.html": HEAD });
   await site.holder([path]);
-  site.slowDown([path], 60);
+  site.stall([path]);
   const page = await site.visit("/index.html");
   const title = await waitFor(() => page.title(), { until: (text) => text.startsWith("done"), seconds: 90 });
-  t.diagnostic(`${site.origin.log.copies(path).toFixed(2)} copies`);
-  assert.ok(site.origin.log.copies(path) < 0.4);
+  assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
   assert.deepEqual(site.complaints(), []);
   return title;
 }
@@ -40,7 +38,7 @@ int main() {
 }`;
 
 test("an Emscripten program gets its preloaded data file from a peer", async (t) => {
-  const level = bytesOf(8 * MIB);
+  const level = bytesOf(LARGE_BYTES);
   const [sources, built] = [plant(t, { "main.c": PROGRAM, "level.bin": level }), plant(t)];
   const flags = ["--preload-file", "level.bin", "-o", join(built, "index.html")];
   execFileSync(program("emcc"), ["main.c", ...flags], { cwd: sources, stdio: "pipe" });
@@ -90,7 +88,7 @@ function glbOf(positions: Float32Array): Buffer {
 }
 
 test("three.js gets a model from a peer, and reports its progress", async (t) => {
-  const positions = Float32Array.from(bytesOf(9 * 240_000));
+  const positions = Float32Array.from(bytesOf(9 * 125_000));
   const stdin = { contents: VIEWER, resolveDir: root };
   const { outputFiles } = await build({ stdin, bundle: true, minify: true, format: "esm", write: false });
   const files = {

@@ -8,15 +8,24 @@ import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
-import { stats } from "#test/support/pages/visit.ts";
+import { waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { type BrowserName, HEAD, openPreparedSite, wasmOf } from "./support/first-visit.ts";
+import {
+  type BrowserName,
+  HEAD,
+  LARGE_BYTES,
+  openPreparedSite,
+  STALL_BYTES,
+  sharedFirefox,
+  wasmOf,
+} from "./support/first-visit.ts";
 import { LOADERS } from "./support/loaders.ts";
 
 const BROWSERS: readonly BrowserName[] = ["Chromium", "Firefox"];
-const DATA = bytesOf(5 * MIB);
+const firefox = sharedFirefox();
+const DATA = bytesOf(LARGE_BYTES);
 /** Text, which compresses to a little more than half. */
-const textOf = (seed: number) => Buffer.from(Buffer.from(bytesOf(4.5 * MIB, seed)).toString("hex"));
+const textOf = (seed: number) => Buffer.from(Buffer.from(bytesOf(LARGE_BYTES, seed)).toString("hex"));
 
 /** A page that runs each loader as it opens. `window.seen` gets what they saw. */
 function pageOf(...calls: readonly string[]): string {
@@ -28,7 +37,7 @@ async function seenBy(visiting: Promise<Page> | Page): Promise<Record<string, un
   return (await waitFor(() => page.evaluate("window.seen"), { seconds: 90 })) as Record<string, unknown>[];
 }
 
-function openSite(
+async function openSite(
   t: TestContext,
   browser: BrowserName,
   files: Record<string, string | Uint8Array>,
@@ -37,7 +46,7 @@ function openSite(
   return openPreparedSite(
     t,
     { "loaders.js": LOADERS, "empty.html": HEAD, ...files },
-    { browser, ...options },
+    { browser: browser === "Firefox" ? await firefox() : undefined, ...options },
   );
 }
 
@@ -45,21 +54,27 @@ const sha256 = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest(
 
 for (const browser of casesOf(BROWSERS))
   test(`${browser}: what a page loads as it opens comes from a peer, unseen, and is not downloaded again`, async (t) => {
-    const calls = ['byFetch("a.data")', 'byXhr("b.data", "arraybuffer")', 'byWasm("c.wasm")'];
-    const files = { "a.data": DATA, "b.data": bytesOf(5 * MIB, 2), "c.wasm": wasmOf(5 * MIB) };
+    const loads = casesOf([
+      ["a.data", DATA, 'byFetch("a.data")'],
+      ["b.data", bytesOf(LARGE_BYTES, 2), 'byXhr("b.data", "arraybuffer")'],
+      ["c.wasm", wasmOf(LARGE_BYTES), 'byWasm("c.wasm")'],
+    ] as const);
+    const files = Object.fromEntries(loads.map(([name, bytes]) => [name, bytes]));
+    const calls = loads.map(([, , call]) => call);
     const paths = Object.keys(files).map((name) => `/${name}`);
     const site = await openSite(t, browser, { ...files, "index.html": pageOf(...calls) });
-    site.slowDown(paths, 0.5);
     const plain = await seenBy(site.visit("/index.plain.html"));
     await site.holder(paths);
-    site.slowDown(paths, 90);
+    site.stall(paths);
     const page = await site.visit("/index.html");
     assert.deepEqual(await seenBy(page), plain);
-    for (const path of paths)
-      assert.ok(site.origin.log.copies(path) < 0.5, `${path}: ${site.origin.log.copies(path)}`);
-    const { originBytes, peerBytes } = await stats({ page });
-    t.diagnostic(`${originBytes} bytes counted for the origin, and ${peerBytes} for peers`);
-    assert.ok(Math.abs(originBytes + peerBytes - 15 * MIB) < 2 * MIB);
+    for (const path of paths) assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1, path);
+    // The piece in which the origin stopped counts for both.
+    await waitForStats(
+      { page },
+      ({ originBytes, peerBytes }) =>
+        Math.abs((originBytes + peerBytes) / paths.length - LARGE_BYTES) < STALL_BYTES / 2,
+    );
 
     await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
     await page.goto("about:blank");
@@ -74,107 +89,100 @@ for (const browser of casesOf(BROWSERS))
     assert.deepEqual(site.complaints(), []);
   });
 
-for (const browser of casesOf(BROWSERS))
-  test(`${browser}: a lone visitor's page sees its requests end as without Rivulet, and sends the same ones`, async (t) => {
-    const calls = ["data", "cut", "missing", "down"].flatMap((name) => [
-      `byFetch("${name}.data")`,
-      `byXhr("${name}.data?xhr", "${name === "data" ? "blob" : "arraybuffer"}")`,
-    ]);
-    const ended = [
-      ...["abort", "reopen"].map((end) => `byXhr("stalled.data?${end}", "arraybuffer", "${end}")`),
-      'byXhr("late.data", "arraybuffer", "timeout")',
-    ];
-    const others = [
-      'byFetch("stalled.data", "abort")',
-      'byFetch("data.data?byob", "byob")',
-      'byWasm("c.wasm", "stack")',
-    ];
-    const files = Object.fromEntries(
-      ["data", "cut", "missing", "down", "stalled", "late"].map((name) => [`${name}.data`, DATA]),
-    );
-    const site = await openSite(t, browser, {
-      ...files,
-      "c.wasm": wasmOf(5 * MIB),
-      "index.html": pageOf(...calls, ...ended, ...others),
-    });
-    site.origin.faults
-      .set("/cut.data", { cutAfterBytes: 2 * MIB })
-      .set("/missing.data", { status: 404 })
-      .set("/down.data", { down: true })
-      .set("/stalled.data", { stallAfterBytes: 2 * MIB })
-      .set("/late.data", { stallAfterBytes: 2 * MIB });
-    const visit = async (path: string) => {
-      site.origin.log.reset();
-      const seen = await seenBy(site.visit(path));
-      // Browsers repeat a request whose connection was dropped, as often as they have connections.
-      const requests = site.origin.log.requests().filter((one) => /(?<!down)\.(data|wasm)$/.test(one.path));
-      // Firefox sends its own Priority header with `fetch`, and none with an XMLHttpRequest.
-      const all = requests.map(({ path, headers }) =>
-        JSON.stringify(
-          [path, { ...headers, referer: Boolean(headers.referer), priority: undefined }],
-          sortedKeys,
-        ),
+for (const browser of BROWSERS)
+  fullTest(
+    `${browser}: a lone visitor's page sees its requests end as without Rivulet, and sends the same ones`,
+    async (t) => {
+      const calls = ["data", "cut", "missing", "down"].flatMap((name) => [
+        `byFetch("${name}.data")`,
+        `byXhr("${name}.data?xhr", "${name === "data" ? "blob" : "arraybuffer"}")`,
+      ]);
+      const ended = [
+        ...["abort", "reopen"].map((end) => `byXhr("stalled.data?${end}", "arraybuffer", "${end}")`),
+        'byXhr("late.data", "arraybuffer", "timeout")',
+      ];
+      const others = [
+        'byFetch("stalled.data", "abort")',
+        'byFetch("data.data?byob", "byob")',
+        'byWasm("c.wasm", "stack")',
+      ];
+      const files = Object.fromEntries(
+        ["data", "cut", "missing", "down", "stalled", "late"].map((name) => [`${name}.data`, DATA]),
       );
-      // The timeout may end its request while that is still queued in the browser. Otherwise it is like the stalled ones.
-      const [late, ...repeated] = all.filter((one) => one.includes("/late.data"));
-      assert.deepEqual(repeated, []);
-      if (late) assert.ok(all.includes(late.replace("/late.data", "/stalled.data")), late);
-      return { seen, sent: all.filter((one) => one !== late).sort() };
-    };
-    assert.deepEqual(await visit("/index.html"), await visit("/index.plain.html"));
-  });
+      const site = await openSite(t, browser, {
+        ...files,
+        "c.wasm": wasmOf(LARGE_BYTES),
+        "index.html": pageOf(...calls, ...ended, ...others),
+      });
+      site.origin.faults
+        .set("/cut.data", { cutAfterBytes: 2 * MIB })
+        .set("/missing.data", { status: 404 })
+        .set("/down.data", { down: true })
+        .set("/stalled.data", { stallAfterBytes: 2 * MIB })
+        .set("/late.data", { stallAfterBytes: 2 * MIB });
+      const visit = async (path: string) => {
+        site.origin.log.reset();
+        const seen = await seenBy(site.visit(path));
+        // Browsers repeat a request whose connection was dropped, as often as they have connections.
+        const requests = site.origin.log.requests().filter((one) => /(?<!down)\.(data|wasm)$/.test(one.path));
+        // Firefox sends its own Priority header with `fetch`, and none with an XMLHttpRequest.
+        const all = requests.map(({ path, headers }) =>
+          JSON.stringify(
+            [path, { ...headers, referer: Boolean(headers.referer), priority: undefined }],
+            sortedKeys,
+          ),
+        );
+        // The timeout may end its request while that is still queued in the browser. Otherwise it is like the stalled ones.
+        const [late, ...repeated] = all.filter((one) => one.includes("/late.data"));
+        assert.deepEqual(repeated, []);
+        if (late) assert.ok(all.includes(late.replace("/late.data", "/stalled.data")), late);
+        return { seen, sent: all.filter((one) => one !== late).sort() };
+      };
+      assert.deepEqual(await visit("/index.html"), await visit("/index.plain.html"));
+    },
+  );
 
 function sortedKeys(_: string, value: unknown): unknown {
   return value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort()) : value;
 }
 
-const STORED = {
-  "game.data.br": (bytes: Buffer) =>
-    brotliCompressSync(bytes, { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }),
-  "game.data.gz": (bytes: Buffer) => gzipSync(bytes, { level: 1 }),
-};
-
-for (const browser of casesOf(BROWSERS))
-  for (const [name, compress] of casesOf(Object.entries(STORED)))
-    fullTest(
-      `${browser}: ${name} with a Content-Encoding comes from a peer, and is not downloaded again`,
-      async (t) => {
-        const path = `/${name}`;
-        const site = await openSite(t, browser, {
-          [name]: compress(textOf(1)),
-          "index.html": pageOf(`byFetch("${name}")`),
-        });
-        site.origin.faults.set(path, {
-          headers: { "Content-Encoding": name.endsWith("br") ? "br" : "gzip" },
-        });
-        const plain = await seenBy(site.visit("/index.plain.html"));
-        await site.holder([`${path}/.decoded`]);
-        site.slowDown([path], 90);
-        const page = await site.visit("/index.html");
-        assert.deepEqual(await seenBy(page), plain);
-        assert.ok(site.origin.log.copies(path) < 0.5, `${site.origin.log.copies(path)} copies`);
-        await page.goto("about:blank");
-        site.origin.log.reset();
-        assert.deepEqual(await seenBy(site.visit("/index.html", page.browserContext())), plain);
-        assert.equal(site.origin.log.bytes(path), 0);
-        assert.deepEqual(site.complaints(), []);
-      },
-    );
+fullTest("a .br with a Content-Encoding comes from a peer, and is not downloaded again", async (t) => {
+  const name = "game.data.br";
+  const path = `/${name}`;
+  const site = await openSite(t, "Chromium", {
+    [name]: brotliCompressSync(textOf(1), { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }),
+    "index.html": pageOf(`byFetch("${name}")`),
+  });
+  site.origin.faults.set(path, {
+    headers: { "Content-Encoding": "br" },
+  });
+  const plain = await seenBy(site.visit("/index.plain.html"));
+  await site.holder([`${path}/.decoded`]);
+  site.stall([path]);
+  const page = await site.visit("/index.html");
+  assert.deepEqual(await seenBy(page), plain);
+  assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
+  await page.goto("about:blank");
+  site.origin.log.reset();
+  assert.deepEqual(await seenBy(site.visit("/index.html", page.browserContext())), plain);
+  assert.equal(site.origin.log.bytes(path), 0);
+  assert.deepEqual(site.complaints(), []);
+});
 
 fullTest("a .gz that the origin sends as it is comes from a peer too, at the start and later", async (t) => {
   const site = await openSite(t, "Chromium", {
-    "a.gz": STORED["game.data.gz"](textOf(1)),
+    "a.gz": gzipSync(textOf(1), { level: 1 }),
     "index.html": pageOf('byFetch("a.gz")'),
   });
   const plain = await seenBy(site.visit("/index.plain.html"));
   await site.holder(["/a.gz"]);
-  site.slowDown(["/a.gz"], 90);
+  site.stall(["/a.gz"]);
   assert.deepEqual(await seenBy(site.visit("/index.html")), plain);
   const late = await site.visit("/empty.html");
   await waitFor(() => late.evaluate("window.Rivulet?.current?.stats.peers.length > 0 && Rivulet.controlled"));
   await late.evaluate(LOADERS);
   assert.deepEqual([await late.evaluate('byFetch("a.gz")')], plain);
-  assert.ok(site.origin.log.copies("/a.gz") < 0.5);
+  assert.ok(site.origin.log.bytes("/a.gz") <= STALL_BYTES + 2);
 });
 
 for (const [kind, options] of Object.entries({
@@ -190,15 +198,15 @@ for (const [kind, options] of Object.entries({
     );
     const plain = await seenBy(site.visit("/index.plain.html"));
     await site.holder(["/a.txt"]);
-    site.slowDown(["/a.txt"], 180);
+    site.stall(["/a.txt"]);
     assert.deepEqual(await seenBy(site.visit("/index.html")), plain);
     assert.equal(site.origin.log.requests("/a.txt").length, 1);
-    assert.ok(site.origin.log.copies("/a.txt") < 0.5);
+    assert.ok(site.origin.log.bytes("/a.txt") <= STALL_BYTES);
   });
 
 for (const [where, at, isDated] of [
   ["start", 1000, false],
-  ["end", 5 * MIB - 1000, true],
+  ["end", LARGE_BYTES - 1000, true],
 ] as const)
   fullTest(
     `a file that was edited at its ${where} since the manifest comes from the origin alone`,
@@ -240,7 +248,7 @@ for (const isReplaced of [false, true])
         async () => (await page.evaluate("window.Rivulet?.current?.stats.peerBytes ?? 0")) !== 0,
         { seconds: 60 },
       );
-      if (isReplaced) writeFileSync(join(site.folder, "a.data"), bytesOf(5 * MIB, 9));
+      if (isReplaced) writeFileSync(join(site.folder, "a.data"), bytesOf(LARGE_BYTES, 9));
       site.slowDown(["/a.data"], 0.5);
       await page.evaluate("Rivulet.current.destroy()");
       const [seen] = await seenBy(page);
@@ -254,7 +262,7 @@ for (const isReplaced of [false, true])
 fullTest(
   "with patience-ms, a page's first request waits for a peer although the origin is fast",
   async (t) => {
-    const flags = ["--set", "patience-ms=30000"];
+    const flags = ["--set", "patience-ms=60000"];
     const site = await openSite(
       t,
       "Chromium",

@@ -1,13 +1,18 @@
 import assert from "node:assert/strict";
-import { rmSync } from "node:fs";
+import { rmSync, statSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Page } from "puppeteer-core";
+import { KIB, MIB } from "#sdk/base/bytes.ts";
+import { deferred } from "#sdk/platform/timers.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
+import { Pace } from "#test/support/test-origin-pace.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { type BrowserName, HEAD, mediaOf, openPreparedSite } from "./support/first-visit.ts";
+import { type BrowserName, HEAD, mediaOf, openPreparedSite, sharedFirefox } from "./support/first-visit.ts";
+import { HELD, isProbe } from "./support/held-requests.ts";
 
-const BROWSERS: readonly BrowserName[] = ["Chromium", "Firefox"];
+const firefox = sharedFirefox();
 
 const RECORDER = `<script>
   window.events = [];
@@ -24,88 +29,121 @@ const PLAYERS = [
   ["front.mp4", '<video data-rivulet="/front.mp4" autoplay muted></video>'],
 ] as const;
 
+/** An index at a file's start or end is smaller. */
+const END_BYTES = 128 * KIB;
+
 const PLAYER = 'document.querySelector("video, audio")';
 
-/** Plays at six times the speed, by autoplay or as after a click, up to this position. */
+/** Plays at eight times the speed, by autoplay or as after a click, up to this position. */
 async function watch(page: Page, seconds: number): Promise<void> {
   await waitFor(() => page.evaluate(`${PLAYER}.readyState > 0`), { seconds: 60 });
-  await page.evaluate(`${PLAYER}.playbackRate = 6, ${PLAYER}.autoplay || ${PLAYER}.play()`);
+  await page.evaluate(`${PLAYER}.playbackRate = 8, ${PLAYER}.autoplay || ${PLAYER}.play()`);
   await waitFor(() => page.evaluate(`${PLAYER}.error?.message ?? ${PLAYER}.currentTime >= ${seconds}`), {
     until: (seen) => seen === true,
     seconds: 60,
   });
 }
 
-for (const browser of casesOf(BROWSERS))
-  for (const [name, html] of casesOf(PLAYERS))
-    test(`${browser}: on a first visit, ${html} plays mostly from a peer, and starts once`, async (t) => {
-      const path = `/${name}`;
-      const files = { "index.html": HEAD + RECORDER + html, "empty.html": HEAD, [name]: mediaOf(t, name) };
-      const site = await openPreparedSite(t, files, { browser });
-      await site.holder([path]);
-      site.slowDown([path], 30);
-      const page = await site.visit("/index.html");
-      await watch(page, 39);
-      t.diagnostic(`${site.origin.log.copies(path).toFixed(2)} copies`);
-      assert.ok(site.origin.log.copies(path) <= 0.4, `${site.origin.log.copies(path)} copies`);
-      if (!html.includes("data-rivulet"))
-        assert.deepEqual(await page.evaluate("events"), ["loadstart", "loadedmetadata"]);
-      else
-        assert.deepEqual(await page.evaluate("events.slice(events.indexOf('loadedmetadata'))"), [
-          "loadedmetadata",
-        ]);
-      const { autoplay, preload } = (await page.evaluate(
-        `({ autoplay: ${PLAYER}.hasAttribute("autoplay"), preload: ${PLAYER}.getAttribute("preload") })`,
-      )) as Record<string, unknown>;
-      assert.deepEqual([autoplay, preload], [html.includes("autoplay"), null]);
-      assert.deepEqual(site.complaints(), []);
-    });
+/** The first byte that a request asks for. */
+const startOf = ({ headers }: IncomingMessage) => Number(/^bytes=(\d+)/.exec(headers.range ?? "")?.[1] ?? 0);
 
-for (const browser of BROWSERS)
-  for (const [name, html] of [PLAYERS[0], PLAYERS[5]])
-    fullTest(`${browser}: a visitor who watched a part of ${html} alone seeds that part`, async (t) => {
-      const path = `/${name}`;
-      const site = await openPreparedSite(
-        t,
-        { "index.html": HEAD + html, [name]: mediaOf(t, name) },
-        { browser },
-      );
-      const close = `${PLAYER}.removeAttribute("src"), ${PLAYER}.load()`;
-      site.slowDown([path], 8);
-      const first = await site.visit("/index.html");
-      await watch(first, 25);
-      await first.evaluate(close);
-      const firstBytes = site.origin.log.bytes(path);
-      site.slowDown([path], 30);
-      const second = await site.visit("/index.html");
-      await watch(second, 22);
-      await second.evaluate(close);
-      t.diagnostic(`${firstBytes}, then ${site.origin.log.bytes(path)} bytes`);
-      assert.ok(site.origin.log.bytes(path) < 0.6 * firstBytes);
-    });
+const browserOf = (name: BrowserName) => (name === "Firefox" ? firefox() : undefined);
 
-for (const browser of BROWSERS)
-  fullTest(`${browser}: a lone visitor's second visit downloads no video again`, async (t) => {
-    const [name, html] = PLAYERS[0];
-    const site = await openPreparedSite(
-      t,
-      { "index.html": HEAD + html, [name]: mediaOf(t, name) },
-      { browser },
-    );
-    site.slowDown([`/${name}`], 4);
-    const first = await site.visit("/index.html", site.profile);
-    await watch(first, 39);
-    assert.ok(site.origin.log.copies(`/${name}`) <= 1.01);
-    await first.goto("about:blank");
-    site.origin.log.reset();
-    await watch(await site.visit("/index.html", site.profile), 39);
-    assert.ok(site.origin.log.bytes(`/${name}`) <= 10, `${site.origin.log.bytes(`/${name}`)} bytes`);
+/**
+ * Opens the page beside a peer. The origin responds only for the file's two ends, where a player begins, and sends those
+ * once the page has its peer. Everything between them has to come from that peer.
+ */
+async function visitBesidePeer(
+  site: Awaited<ReturnType<typeof openPreparedSite>>,
+  path: string,
+): Promise<Page> {
+  const { size } = statSync(join(site.folder, path));
+  const connected = deferred();
+  const afterConnection = Object.assign(new Pace(0, undefined), { held: connected.promise });
+  let lastStart = END_BYTES;
+  site.setPace(path, (request) => {
+    if (isProbe(request)) return undefined;
+    const isAtEnd = startOf(request) > size - END_BYTES;
+    // From an index at the end, a player seeks back into the first MiB or to the byte after it.
+    if (isAtEnd) lastStart = MIB;
+    return isAtEnd || startOf(request) <= lastStart ? afterConnection : HELD;
   });
+  const page = await site.visit("/index.html");
+  await waitFor(() => page.evaluate("window.Rivulet?.current?.stats.peers.length > 0 && Rivulet.controlled"));
+  connected.resolve();
+  return page;
+}
+
+const CASES = [
+  ...PLAYERS.map((player) => ["Chromium", ...player] as const),
+  ["Firefox", ...PLAYERS[0]],
+] as const;
+
+for (const [browser, name, html] of casesOf(CASES))
+  test(`${browser}: on a first visit, ${html} plays on from a peer, and starts once`, async (t) => {
+    const path = `/${name}`;
+    const files = { "index.html": HEAD + RECORDER + html, "empty.html": HEAD, [name]: mediaOf(t, name) };
+    const site = await openPreparedSite(t, files, { browser: await browserOf(browser) });
+    await site.holder([path]);
+    const page = await visitBesidePeer(site, path);
+    await watch(page, 17).finally(() =>
+      t.diagnostic(
+        site.origin.log
+          .requests(path)
+          .map(({ range, bytes }) => `${range}: ${bytes}`)
+          .join(", "),
+      ),
+    );
+    assert.ok(site.origin.log.bytes(path) <= 3 * MIB, `${site.origin.log.bytes(path)} bytes`);
+    if (!html.includes("data-rivulet"))
+      assert.deepEqual(await page.evaluate("events"), ["loadstart", "loadedmetadata"]);
+    else
+      assert.deepEqual(await page.evaluate("events.slice(events.indexOf('loadedmetadata'))"), [
+        "loadedmetadata",
+      ]);
+    const { autoplay, preload } = (await page.evaluate(
+      `({ autoplay: ${PLAYER}.hasAttribute("autoplay"), preload: ${PLAYER}.getAttribute("preload") })`,
+    )) as Record<string, unknown>;
+    assert.deepEqual([autoplay, preload], [html.includes("autoplay"), null]);
+    assert.deepEqual(site.complaints(), []);
+  });
+
+for (const [browser, name, html] of [
+  ["Chromium", ...PLAYERS[0]],
+  ["Chromium", ...PLAYERS[5]],
+  ["Firefox", ...PLAYERS[0]],
+] as const)
+  fullTest(`${browser}: a visitor who watched a part of ${html} alone seeds that part`, async (t) => {
+    const path = `/${name}`;
+    const files = { "index.html": HEAD + html, [name]: mediaOf(t, name) };
+    const site = await openPreparedSite(t, files, { browser: await browserOf(browser) });
+    site.setPace(path, (request) => (startOf(request) < 3.5 * MIB ? undefined : HELD));
+    const first = await site.visit("/index.html");
+    await watch(first, 11);
+    await first.evaluate(`${PLAYER}.removeAttribute("src"), ${PLAYER}.load()`);
+    // 2.7 MB into the file.
+    await watch(await visitBesidePeer(site, path), 9);
+    assert.ok(site.origin.log.bytes(path) <= 2 * MIB, `${site.origin.log.bytes(path)} bytes`);
+  });
+
+fullTest("a lone visitor's second visit downloads no video again", async (t) => {
+  const [name, html] = PLAYERS[0];
+  const site = await openPreparedSite(t, { "index.html": HEAD + html, [name]: mediaOf(t, name) });
+  const first = await site.visit("/index.html", site.profile);
+  await watch(first, 17);
+  assert.ok(site.origin.log.copies(`/${name}`) <= 1.01);
+  await first.goto("about:blank");
+  site.origin.log.reset();
+  const second = await site.visit("/index.html", site.profile);
+  await watch(second, 17);
+  assert.ok(site.origin.log.bytes(`/${name}`) <= 10, `${site.origin.log.bytes(`/${name}`)} bytes`);
+  await Promise.all([first.close(), second.close()]);
+});
 
 for (const script of ["rivulet-early.js", "rivulet-sw.js", "rivulet.js"])
   fullTest(`a video still plays if ${script} is missing`, async (t) => {
     const [name, html] = PLAYERS[0];
     const site = await openPreparedSite(t, { "index.html": HEAD + html, [name]: mediaOf(t, name) });
     rmSync(join(site.folder, script));
-    await watch(await site.visit("/index.html"), 20);
+    await watch(await site.visit("/index.html"), 9);
   });

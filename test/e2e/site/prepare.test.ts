@@ -11,7 +11,10 @@ import { waitForStats } from "#test/support/pages/visit.ts";
 import { projectWith, typeIn } from "#test/support/project.ts";
 import { PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 import { root } from "../../../scripts/root.mjs";
+import { HELD, isProbe } from "./support/held-requests.ts";
+import { withoutTimeLimits } from "./support/time-limits.ts";
 
 /** test/install types the installation too. */
 async function installedProject(t: TestContext, files: Parameters<typeof projectWith>[2]): Promise<string> {
@@ -22,30 +25,51 @@ async function installedProject(t: TestContext, files: Parameters<typeof project
   return folder;
 }
 
-test("the site guide's first steps give a second visitor the large file from the first", async (t) => {
+/** Just large enough for `rivulet prepare` to name it in the page. */
+const GAME_BYTES = 4_200_000;
+
+test("the first steps of the README and of the site guide give a second visitor the large file from the first", async (t) => {
   const [section = ""] =
     /^## Try it on your machine$.*?^## /ms.exec(readFileSync(join(root, "docs/site.md"), "utf8")) ?? [];
+  const [, inReadme = ""] =
+    /^### A site's assets$.*?```sh\n(.*?)\n```/ms.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
+  assert.deepEqual(inReadme.replace(" public ", " site ").split("\n"), section.match(/^npx rivulet.*/gm));
   const blocks = section.replaceAll("8787", `${await freePort()}`).matchAll(/```\w+\n(.*?)```/gs);
   const [makeSite = "", html = "", prepare = "", servers = ""] = Array.from(blocks, ([, text]) => text);
   const folder = await installedProject(t, {});
-  await typeIn(folder, makeSite);
+  await typeIn(folder, makeSite.replace("20e6", `${GAME_BYTES}`));
   writeFileSync(join(folder, "site/index.html"), html);
-  assert.match(await typeIn(folder, prepare), /on a first page, if a peer has loaded it: game\.data/);
-  const site = await startTestOrigin({ root: join(folder, "site"), cacheControl: "max-age=3600" });
+  assert.match(
+    await typeIn(folder, prepare.replace("=10000", "=60000")),
+    /on a first page, if a peer has loaded it: game\.data/,
+  );
+  let isHeld = false;
+  const site = await startTestOrigin({
+    root: join(folder, "site"),
+    cacheControl: "max-age=3600",
+    paceOf: (request) => (isHeld && request.url === "/game.data" && !isProbe(request) ? HELD : undefined),
+  });
   t.after(() => site.close());
   await keepRunning(t, folder, servers.trim().split("\n")[1] ?? "", /ws:\/\//);
   const load = async () => {
-    const visitor = await visit(t, `${site.url}/index.html`);
-    await visitor.page.waitForFunction('document.body.innerText.includes("Loaded 20000000 bytes")');
+    const visitor = await visit(t, "about:blank");
+    await withoutTimeLimits(visitor.page);
+    await visitor.page.goto(`${site.url}/index.html`);
+    const look = async () => ({
+      text: await visitor.page.evaluate("document.body.innerText"),
+      requests: site.log.requests("/game.data").map(({ range, bytes }) => [range, bytes]),
+    });
+    await waitFor(look, { until: ({ text }) => text === `Loaded ${GAME_BYTES} bytes.`, seconds: 60 });
     return visitor;
   };
   await load();
+  isHeld = true;
   const second = await load();
-  await waitForStats(second, ({ peerBytes }) => peerBytes > 0);
+  await waitForStats(second, ({ peerBytes }) => peerBytes === GAME_BYTES);
   assert.deepEqual(second.complaints(), []);
 });
 
-test("the site guide's set-up lets the visitors of a plain folder share an image", async (t) => {
+fullTest("the site guide's set-up lets the visitors of a plain folder share an image", async (t) => {
   const files = {
     "dist/index.html": '<!doctype html><title>Alps</title><img src="alps.jpg">',
     "dist/alps.jpg": PHOTO,

@@ -33,6 +33,8 @@ export interface StageOptions {
   readonly signaling?: boolean;
   /** The server's option of that name. */
   readonly policyFile?: string;
+  /** Changes each page before it loads. */
+  readonly prepare?: (page: Page) => Promise<void>;
 }
 
 /** A site, its signaling server, and visitors. */
@@ -159,7 +161,10 @@ export async function openStage(options: StageOptions): Promise<Stage> {
     async open(path = "/page.html", prepare, browser = chromium.browser) {
       const context = "createBrowserContext" in browser ? await browser.createBrowserContext() : browser;
       if (context !== browser) contexts.add(context);
-      const { page, consoleLines } = await watchedPage(context, prepare);
+      const { page, consoleLines } = await watchedPage(context, async (page) => {
+        await options.prepare?.(page);
+        await prepare?.(page);
+      });
       await page.goto(origin.url + path);
       return { page, context, console: consoleLines, close: () => context.close() };
     },

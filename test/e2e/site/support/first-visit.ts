@@ -1,35 +1,49 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
-import type { TestContext } from "node:test";
-import type { BrowserContext, Page } from "puppeteer-core";
+import { after, type TestContext } from "node:test";
+import type { Browser, BrowserContext, Page } from "puppeteer-core";
+import { MIB } from "#sdk/base/bytes.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { shareChromium } from "#test/support/chromium.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
-import { FAKE_DEVICE_PREFERENCES, launchFirefox } from "#test/support/firefox.ts";
+import { FAKE_DEVICE_PREFERENCES, type Firefox, launchFirefox } from "#test/support/firefox.ts";
 import { watchedPage } from "#test/support/pages/watched-page.ts";
 import { startTestOrigin, type TestOriginOptions } from "#test/support/test-origin.ts";
 import { Pace } from "#test/support/test-origin-pace.ts";
 import { program } from "../../../../scripts/setup/programs.mjs";
+import { HELD, isProbe } from "./held-requests.ts";
+import { withoutTimeLimits } from "./time-limits.ts";
 
 export const HEAD = '<!doctype html><meta charset="utf-8"><title>site</title><link rel="icon" href="data:,">';
 
 export type BrowserName = "Chromium" | "Firefox";
 
+/** Just large enough for `rivulet prepare` to name a file in the page. */
+export const LARGE_BYTES = 4.25 * MIB;
+
+/** Of `stall`. */
+export const STALL_BYTES = 0.5 * MIB;
+
+/** For the tests of one file. Firefox starts when the first of them needs it. */
+export function sharedFirefox(): () => Promise<Browser> {
+  let firefox: Promise<Firefox> | undefined;
+  after(async () => (await firefox)?.close());
+  return async () => {
+    firefox ??= launchFirefox(FAKE_DEVICE_PREFERENCES);
+    return (await firefox).browser;
+  };
+}
+
 interface SiteOptions extends TestOriginOptions {
-  readonly browser?: BrowserName;
+  /** Of the visitors, if not Chromium. */
+  readonly browser?: Browser | undefined;
   /** Of `rivulet prepare`. */
   readonly flags?: readonly string[];
 }
-
-/** A player's limit on waiting for the Service Worker must not decide a test on a busy machine. */
-const WITHOUT_TIME_LIMIT = `{
-  const native = setTimeout;
-  const isLimit = (ms) => ms === 1000 && new Error().stack.includes("rivulet-early");
-  globalThis.setTimeout = (run, ms, ...rest) => native(run, isLimit(ms) ? 60000 : ms, ...rest);
-}`;
 
 /** Firefox logs this whenever a player cancels a Service Worker's response. */
 const CANCELLED = /^Error: Failed to load ‘’. A ServiceWorker intercepted/;
@@ -38,7 +52,7 @@ const CANCELLED = /^Error: Failed to load ‘’. A ServiceWorker intercepted/;
 export async function openPreparedSite(
   t: TestContext,
   files: Readonly<Record<string, string | Uint8Array>>,
-  { browser: name = "Chromium", flags = [], ...options }: SiteOptions = {},
+  { browser, flags = [], ...options }: SiteOptions = {},
 ) {
   const folder = plant(t, files);
   const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
@@ -47,28 +61,26 @@ export async function openPreparedSite(
   for (const [path, html] of Object.entries(files))
     if (path.endsWith(".html")) writeFileSync(join(folder, path.replace(/html$/, "plain.html")), html);
   /** The pace of each large file; all others are fast. */
-  const paces = new Map<string, Pace>();
+  const paces = new Map<string, (request: IncomingMessage) => Pace | undefined>();
   const origin = await startTestOrigin({
-    ...{ root: folder, cacheControl: "max-age=600", paceOf: ({ url = "" }) => paces.get(url) },
+    root: folder,
+    cacheControl: "max-age=600",
+    paceOf: (request) => paces.get(request.url ?? "")?.(request),
     ...options,
   });
   const contexts = new Set<BrowserContext>();
-  const launched = await (name === "Firefox"
-    ? launchFirefox(FAKE_DEVICE_PREFERENCES)
-    : shareChromium(contexts));
+  const chromium = await shareChromium(contexts);
   t.after(async () => {
-    await launched.close();
+    await chromium.close();
     await Promise.all([origin.close(), signaling.close()]);
   });
   const consoles: (readonly string[])[] = [];
 
   /** A first visit, unless `context` is that of an earlier one. */
   const visit = async (path: string, context?: BrowserContext): Promise<Page> => {
-    const own = context ?? (await launched.browser.createBrowserContext());
+    const own = context ?? (await (browser ?? chromium.browser).createBrowserContext());
     if (!context) contexts.add(own);
-    const { page, consoleLines } = await watchedPage(own, (one) =>
-      one.evaluateOnNewDocument(WITHOUT_TIME_LIMIT),
-    );
+    const { page, consoleLines } = await watchedPage(own, withoutTimeLimits);
     consoles.push(consoleLines);
     await page.goto(origin.url + path, { waitUntil: "domcontentloaded" });
     return page;
@@ -76,13 +88,15 @@ export async function openPreparedSite(
   return {
     ...{ folder, origin, visit },
     /** Its HTTP cache is on disk. That of the other contexts refuses large files. */
-    profile: launched.browser.defaultBrowserContext(),
+    profile: chromium.browser.defaultBrowserContext(),
     /** Rivulet's lines on all consoles, and uncaught errors. */
     complaints: () =>
       consoles.flat().filter((line) => /^(\[rivulet\]|\w*Error)/.test(line) && !CANCELLED.test(line)),
-    /** A visitor whose engine has these listed URLs, on `empty.html`. */
+    /** A visitor with Chromium whose engine has these listed URLs, on `empty.html`. */
     async holder(urls: readonly string[]): Promise<Page> {
-      const page = await visit("/empty.html");
+      const context = await chromium.browser.createBrowserContext();
+      contexts.add(context);
+      const page = await visit("/empty.html", context);
       await page.waitForFunction("window.Rivulet?.current");
       await page.evaluate("Rivulet.current.ready");
       for (const url of urls)
@@ -93,8 +107,25 @@ export async function openPreparedSite(
     },
     /** From now on the origin takes this long for each of these files. Also clears its log. */
     slowDown(paths: readonly string[], seconds: number): void {
-      for (const path of paths)
-        paces.set(path, new Pace(0, readFileSync(join(folder, path)).length / seconds));
+      for (const path of paths) {
+        const pace = new Pace(0, readFileSync(join(folder, path)).length / seconds);
+        paces.set(path, () => pace);
+      }
+      origin.log.reset();
+    },
+    /** The next response for each file stops after `STALL_BYTES`, and only probes get another. Also clears the log. */
+    stall(paths: readonly string[]): void {
+      for (const path of paths) {
+        origin.faults.set(path, { ...origin.faults.get(path), stallAfterBytes: STALL_BYTES });
+        paces.set(path, (request) =>
+          isProbe(request) || origin.log.requests(path).length === 1 ? undefined : HELD,
+        );
+      }
+      origin.log.reset();
+    },
+    /** From now on `paceOf` decides on each request for this file. Also clears the log. */
+    setPace(path: string, paceOf: (request: IncomingMessage) => Pace | undefined): void {
+      paces.set(path, paceOf);
       origin.log.reset();
     },
   };
@@ -109,19 +140,25 @@ export function wasmOf(length: number): Uint8Array {
   return Buffer.concat([start, Buffer.from([0, ...size, 1, 120]), bytesOf(length, 3)]);
 }
 
-const NOISE = ["-f", "lavfi", "-i", "color=gray:s=320x180:r=10:d=40,noise=alls=60:allf=t", "-g", "10"];
+const NOISE = ["-f", "lavfi", "-i", "color=gray:s=320x180:r=10:d=18,noise=alls=60:allf=t", "-g", "10"];
 const RATE = ["-b:v", "2400k", "-maxrate", "2400k", "-bufsize", "2400k", "-pix_fmt", "yuv420p"];
 const H264 = [...NOISE, "-c:v", "libx264", "-preset", "ultrafast", ...RATE];
 const RECIPES = {
   "front.mp4": [...H264, "-movflags", "+faststart"],
   "back.mp4": H264,
   "film.webm": [...NOISE, "-c:v", "libvpx", "-deadline", "realtime", "-cpu-used", "16", ...RATE],
-  "sound.wav": ["-f", "lavfi", "-i", "anoisesrc=d=40:r=48000", "-ac", "2", "-c:a", "pcm_s24le"],
+  "sound.wav": ["-f", "lavfi", "-i", "anoisesrc=d=18:r=48000", "-ac", "2", "-c:a", "pcm_s24le"],
 };
 
-/** About 12 MB for 40 s. `front.mp4` has its index at the start, and `back.mp4` at the end. */
+const encoded = new Map<string, Uint8Array>();
+
+/** About 5.4 MB for 18 s. `front.mp4` has its index at the start, and `back.mp4` at the end. */
 export function mediaOf(t: TestContext, name: keyof typeof RECIPES): Uint8Array {
+  const known = encoded.get(name);
+  if (known) return known;
   const file = join(plant(t), name);
   execFileSync(program("ffmpeg"), ["-v", "error", ...RECIPES[name], file]);
-  return readFileSync(file);
+  const bytes = readFileSync(file);
+  encoded.set(name, bytes);
+  return bytes;
 }

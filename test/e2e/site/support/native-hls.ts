@@ -1,5 +1,6 @@
 import { createCipheriv } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import type { IncomingMessage } from "node:http";
 import { fileURLToPath } from "node:url";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { formatManifest } from "#sdk/content/manifest.ts";
@@ -11,6 +12,8 @@ import { startTestOrigin, type TestOrigin } from "../../../support/test-origin.t
 import { waitFor } from "../../../support/wait-for.ts";
 import { tsMaster, tsPlaylist, tsSegment } from "../../players/support/hls-segments.ts";
 import { mediaFiles, mediaPlaylists } from "../../players/support/player-page-media.ts";
+import { HELD } from "./held-requests.ts";
+import { withoutTimeLimits } from "./time-limits.ts";
 import { controlled, type PageWindow, text } from "./worker-page.ts";
 
 const distDir = fileURLToPath(new URL("../../../../packages/sdk/dist/", import.meta.url));
@@ -20,11 +23,15 @@ const NAMES = Array.from({ length: SEGMENTS }, (_, number) => `film-${number}.ts
 
 /** A site with the Service Worker, two CDNs on other sites, and a signaling server with the manifest service. */
 export async function openNativeStage() {
-  const site = await startTestOrigin({ mounts: { "/sdk/": distDir }, cors: false });
+  let isHeld = (_path: string) => false;
+  // The manifest service is no viewer.
+  const paceOf = ({ url = "", headers }: IncomingMessage) =>
+    /Chrome/.test(headers["user-agent"] ?? "") && isHeld(url) ? HELD : undefined;
+  const site = await startTestOrigin({ mounts: { "/sdk/": distDir }, cors: false, paceOf });
   site.files.set("/rivulet-sw.js", new Uint8Array(await readFile(`${distDir}rivulet-sw.js`)));
-  const [cdn, closedCdn] = (await Promise.all([true, false].map((cors) => startTestOrigin({ cors })))).map(
-    (host) => ({ ...host, url: host.url.replace("127.0.0.1", "localhost") }),
-  ) as [TestOrigin, TestOrigin];
+  const [cdn, closedCdn] = (
+    await Promise.all([true, false].map((cors) => startTestOrigin({ cors, paceOf })))
+  ).map((host) => ({ ...host, url: host.url.replace("127.0.0.1", "localhost") })) as [TestOrigin, TestOrigin];
   const server = await startSignalingServer({
     ...{ port: 0, logLevel: "warn" },
     ...{ origins: [site.url, cdn.url], manifestAllowPrivate: true, manifestStoreBytes: 0 },
@@ -36,6 +43,10 @@ export async function openNativeStage() {
     site,
     cdn,
     closedCdn,
+    /** From now on no host responds to a viewer's request for such a path. */
+    hold(matches: (path: string) => boolean): void {
+      isHeld = matches;
+    },
     /** Puts all forms of a video into a new folder of a host. No two folders have the same MPEG-TS segments. */
     async publish(host: TestOrigin) {
       const folder = `/video-${++count}`;
@@ -75,7 +86,7 @@ export async function openNativeStage() {
     async open(path: string, beside?: NativeViewer): Promise<NativeViewer> {
       const context = beside?.page.browserContext() ?? (await chromium.browser.createBrowserContext());
       contexts.add(context);
-      const { page, consoleLines } = await watchedPage(context);
+      const { page, consoleLines } = await watchedPage(context, withoutTimeLimits);
       await page.goto(site.url + path);
       return new NativeViewer(page, consoleLines);
     },

@@ -2,10 +2,15 @@ import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import type { Page, WebWorker } from "puppeteer-core";
 import type { RivuletStats } from "#sdk/entries/index.ts";
-import type { Stage, Viewer } from "../../../support/pages/stage.ts";
-import { withFixedDeadlines } from "../../../support/pages/stage.ts";
-import { watchedPage } from "../../../support/pages/watched-page.ts";
+import {
+  openStage,
+  type Stage,
+  type StageOptions,
+  type Viewer,
+  withPatience,
+} from "../../../support/pages/stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
+import { serviceWorkerWithoutLimits, withoutTimeLimits } from "./time-limits.ts";
 
 const distDir = fileURLToPath(new URL("../../../../packages/sdk/dist/", import.meta.url));
 
@@ -42,13 +47,25 @@ export interface Got {
 /** The tag of a page whose listed files come through the worker at the site's root. */
 export function workerTag(stage: Stage, attributes = ""): string {
   return `<!doctype html><meta charset="utf-8"><title>worker</title><link rel="icon" href="data:,">
-<script src="/sdk/rivulet.js" data-signal="${stage.signalUrl}" data-manifest="/rivulet.json" data-worker="/rivulet-sw.js" ${withFixedDeadlines(attributes)}></script>`;
+<script src="/sdk/rivulet.js" data-signal="${stage.signalUrl}" data-manifest="/rivulet.json" data-worker="/rivulet-sw.js" ${withPatience(attributes)}></script>`;
 }
 
 /** Serves the worker's script at the site's root, where its scope is the whole site, and a page with its tag. */
 export async function serveWorker(stage: Stage): Promise<void> {
   stage.origin.files.set("/rivulet-sw.js", new Uint8Array(await readFile(`${distDir}rivulet-sw.js`)));
   servePage(stage, "/worker.html", workerTag(stage));
+}
+
+/** A stage with `serveWorker`, whose pages and Service Worker wait for each other however busy the machine is. */
+export async function openWorkerStage(options: StageOptions): Promise<Stage> {
+  const stage = await openStage({ ...options, prepare: withoutTimeLimits });
+  await serveWorker(stage);
+  extendServiceWorkerLimits(stage);
+  return stage;
+}
+
+export function extendServiceWorkerLimits({ origin: { files } }: Stage, limitsMs?: number[]): void {
+  files.set("/rivulet-sw.js", serviceWorkerWithoutLimits(files.get("/rivulet-sw.js") ?? text(""), limitsMs));
 }
 
 export function servePage(stage: Stage, path: string, html: string): void {
@@ -64,14 +81,21 @@ export function controlled(page: Page): Promise<boolean> {
 export function get(page: Page, url: string, init: RequestInit = {}): Promise<Got> {
   return page.evaluate(
     async (asked, options) => {
+      const { href } = new URL(asked, location.href);
+      const timing = new Promise<PerformanceResourceTiming>((resolve) =>
+        new PerformanceObserver((list, observer) => {
+          const entries = list.getEntriesByName(href) as PerformanceResourceTiming[];
+          const own = entries.findLast(({ initiatorType }) => initiatorType === "fetch");
+          if (!own) return;
+          observer.disconnect();
+          resolve(own);
+        }).observe({ type: "resource" }),
+      );
       const response = await fetch(asked, options);
       const body = await response.arrayBuffer();
       const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", body));
-      // It is noted a moment after the body's end.
-      await new Promise((resolve) => setTimeout(resolve, 50));
-      const entries = performance.getEntriesByName(new URL(asked, location.href).href, "resource");
       return {
-        isMade: (entries.at(-1) as PerformanceResourceTiming).transferSize === 0,
+        isMade: (await timing).transferSize === 0,
         status: response.status,
         type: response.headers.get("content-type"),
         contentRange: response.headers.get("content-range"),
@@ -93,9 +117,7 @@ export async function roleOf(page: Page): Promise<"leader" | "follower" | undefi
 
 /** Another tab of the same browser. */
 export async function openTab(stage: Stage, { context }: Viewer, path = "/worker.html"): Promise<Page> {
-  const { page } = await watchedPage(context);
-  await page.goto(stage.origin.url + path);
-  return page;
+  return (await stage.open(path, undefined, context)).page;
 }
 
 /** Gets a file by Rivulet's own way, so that the store has it and the browser's cache does not, and comes again. */
