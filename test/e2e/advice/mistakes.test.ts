@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { RivuletStats } from "#sdk/client/stats/statistics.ts";
-import { IN_PARALLEL, launchChromium } from "#test/support/chromium.ts";
-import { casesOf } from "#test/support/full.ts";
+import { IN_PARALLEL, launchChromium, WITHOUT_GPU } from "#test/support/chromium.ts";
+import { casesOf, isFull } from "#test/support/full.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { HARMLESS, MISTAKES, type Mistake } from "./support/mistakes.ts";
@@ -41,23 +41,24 @@ const QUIET: Readonly<Record<string, Setup & { readonly needsPeer?: boolean }>> 
 
 test("a page says why it saves nothing", { concurrency: 4 }, async (t) => {
   const { browser, close } = await launchChromium({
-    args: [...IN_PARALLEL, "--disable-features=WebRtcHideLocalIpsWithMdns"],
+    args: [...IN_PARALLEL, ...WITHOUT_GPU, "--disable-features=WebRtcHideLocalIpsWithMdns"],
   });
   t.after(close);
-  const shared = { browser, video: makeVideo(t) };
+  const shared = { browser, video: makeVideo(t, isFull ? 180 : 30) };
   await Promise.all([
-    t.test("the guide's set-up shares, and says nothing", (t) => assertShares(t, shared, {})),
-    ...casesOf(MISTAKES, 2).map((mistake) =>
-      t.test(`with ${mistake.name}, and shares once the advice is followed`, async (t) => {
-        const groups = await assertAdvice(t, shared, mistake);
-        // All others become the guide's set-up.
-        if (mistake.fixed) await assertShares(t, shared, mistake.fixed(...groups));
-      }),
+    ...casesOf(MISTAKES).map((mistake) =>
+      t.test(
+        `with ${mistake.name}${mistake.fixed ? ", and shares once the advice is followed" : ""}`,
+        async (t) => {
+          const groups = await assertAdvice(t, shared, mistake);
+          if (mistake.fixed) await assertShares(t, shared, mistake.fixed(...groups));
+        },
+      ),
     ),
     ...casesOf(Object.entries(HARMLESS), 0).map(([name, setup]) =>
       t.test(`a page with ${name} shares, and says nothing`, (t) => assertShares(t, shared, setup)),
     ),
-    ...casesOf(Object.entries(QUIET)).map(([name, setup]) =>
+    ...casesOf(Object.entries(QUIET), 0).map(([name, setup]) =>
       t.test(`a page says nothing, and loads no advice, ${name}`, async (t) => {
         const { visit, site } = await openSite(t, shared, setup);
         const viewers = setup.needsPeer ? [await visit(), await visit()] : [await visit()];
@@ -81,7 +82,6 @@ async function assertAdvice(t: TestContext, shared: Shared, mistake: Mistake): P
   const viewer = await site.visit();
   const lines = () => viewer.lines().filter((line) => !mistake.earlier?.test(line));
   const line = (await waitFor(() => lines()[0], { seconds: 60, otherwise: "The console is silent" })) ?? "";
-  t.diagnostic(`after ${await viewer.page.evaluate("Math.round(performance.now() / 1000)")} s: ${line}`);
   assert.match(site.general(line), says);
 
   if (cause)

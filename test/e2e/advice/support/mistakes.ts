@@ -10,7 +10,7 @@ export interface Mistake extends Setup {
   readonly earlier?: RegExp;
   /** What is set already, or is for other content. */
   readonly never?: RegExp;
-  /** The set-up after following the advice, by the groups of `says`. Default: the guide's. */
+  /** The set-up after following the advice, by the groups of `says`. Absent where other tests share with that set-up. */
   readonly fixed?: (...groups: string[]) => Setup;
   /** What the status page counts, if the page reaches the server. */
   readonly cause?: CauseName;
@@ -75,7 +75,7 @@ const withLoader = (method: string) =>
     ),
   );
 
-/** The first ones run without `--full`. */
+/** The first one runs without `--full`. */
 export const MISTAKES: readonly Mistake[] = [
   {
     name: "the player's code before the tags",
@@ -102,18 +102,16 @@ export const MISTAKES: readonly Mistake[] = [
   {
     name: "a map for another host",
     server: { originMap: ["http://localhost:8080/video/=FOLDER"] },
-    says: /hashes video of http:\/\/localhost:8080, but this one is on CDN.* prefix (\S+)\.$/,
+    says: /hashes video of http:\/\/localhost:8080, but this one is on CDN.* prefix CDN\/video\/\.$/,
     never: /--origin/,
     cause: "not-mapped",
-    fixed: (prefix) => ({ server: { originMap: [`${prefix}=FOLDER`] } }),
   },
   {
     name: "a page that the server refuses, with a running engine",
     html: eager,
     server: { allowOrigins: ["https://www.example"] },
-    says: /refuses pages of SITE.* --allow-origin (\S+)$/,
+    says: /refuses pages of SITE.* --allow-origin SITE$/,
     never: /segments-unlisted|--origin-map/,
-    fixed: (origin) => ({ html: eager, server: { allowOrigins: [origin] } }),
   },
   {
     name: "an MP4",
@@ -172,9 +170,8 @@ export const MISTAKES: readonly Mistake[] = [
   {
     name: "no map",
     server: { originMap: [] },
-    says: /hashes no video.* --origin-map (\S+),/,
+    says: /hashes no video.* --origin-map CDN\/video\/=FOLDER,/,
     cause: "service-off",
-    fixed: (map) => ({ server: { originMap: [map] } }),
   },
   {
     name: "two tabs",
@@ -232,12 +229,11 @@ export const MISTAKES: readonly Mistake[] = [
   {
     name: "a large file without hashes",
     html: RIVULET + GAME,
-    game: "as it is",
+    hasGame: true,
     says: /No manifest has hashes for SITE\/game.data.* Run `rivulet prepare`/,
     never: /player|video|--origin/,
     cause: "file-unlisted",
     check: false,
-    fixed: () => ({ html: GAME, game: "prepared" }),
   },
   {
     name: "a player with an engine of its own",
@@ -273,7 +269,6 @@ export const MISTAKES: readonly Mistake[] = [
     cause: "adapter-missing",
     check: false,
     hasNoPanel: true,
-    fixed: (config) => ({ html: app("index", `...${config}`) }),
   },
   {
     name: "Shaka Player without its adapter",
@@ -282,7 +277,6 @@ export const MISTAKES: readonly Mistake[] = [
     says: /Call rivuletShaka/,
     never: /hls/,
     cause: "adapter-missing",
-    fixed: () => ({ html: shaka(ATTACH_SHAKA), playlist: "index.mpd" }),
   },
   {
     name: "no mistake in the set-up, but viewers at different positions",
@@ -319,7 +313,6 @@ export const MISTAKES: readonly Mistake[] = [
     says: /shaka.offline.Storage.* pass the manifest's URL to player.load/,
     cause: "player-bypass",
     check: false,
-    fixed: () => ({ html: shaka(ATTACH_SHAKA), playlist: "index.mpd" }),
   },
   {
     name: "low-latency DASH",
@@ -327,7 +320,6 @@ export const MISTAKES: readonly Mistake[] = [
     video: (t) => broadcastNoise(t, "-ldash 1 -streaming 1 -frag_type every_frame"),
     says: /low-latency DASH.* without availabilityTimeComplete and availabilityTimeOffset/,
     cause: "player-bypass",
-    fixed: () => ({ ...BEHIND_EDGE, video: broadcastNoise }),
   },
   {
     name: "live DASH with the delay that ffmpeg suggests",
@@ -342,8 +334,9 @@ export const MISTAKES: readonly Mistake[] = [
   },
 ];
 
-/** These look like mistakes, and share. */
+/** These share. All but the first look like mistakes. */
 export const HARMLESS: Readonly<Record<string, Setup>> = {
+  "the guide's set-up": {},
   "the adapter before rivulet.js": { html: VIDEO + HLS + ADAPTER + RIVULET + player() },
   "dash.js's preload()": dash(
     "cacheInitSegments: true",

@@ -28,10 +28,10 @@ export const player = (config = "") => `<script>
 </script>`;
 export const GUIDE = VIDEO + HLS + RIVULET + ADAPTER + player();
 
-/** A folder with three minutes of video: `film.mp4`, `index.m3u8` and `index.mpd`, and the short `clip.mp4`. */
-export function makeVideo(t: TestContext): string {
+/** A folder with so many seconds of video: `film.mp4`, `index.m3u8` and `index.mpd`, and the short `clip.mp4`. */
+export function makeVideo(t: TestContext, seconds: number): string {
   const cwd = temporaryFolder(t);
-  const noise = "color=gray:s=128x72:r=5:d=180,noise=alls=60:allf=t";
+  const noise = `color=gray:s=128x72:r=5:d=${seconds},noise=alls=60:allf=t`;
   for (const args of [
     `-f lavfi -i ${noise} -c:v libx264 -preset ultrafast -pix_fmt yuv420p -g 10 -b:v 250k -movflags +faststart film.mp4`,
     "-i film.mp4 -c copy -hls_time 2 -hls_playlist_type vod -hls_segment_filename media_%d.ts index.m3u8",
@@ -66,7 +66,7 @@ export interface Setup {
   readonly host?: string;
   readonly isOneBrowser?: boolean;
   /** The site has the large file `game.data`, and no video. */
-  readonly game?: "as it is" | "prepared";
+  readonly hasGame?: boolean;
   /** Earlier viewers have had the server download segments, and saved nothing. */
   readonly isBudgetSpent?: boolean;
   readonly policy?: object;
@@ -94,7 +94,6 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   });
   const site = await startTestOrigin({
     root: folder,
-    ...(setup.game === "prepared" && { bytesPerSecond: 5e5 }),
     mounts: { "/npm/": join(root, "node_modules"), "/sdk/": DIST },
   });
   t.after(() => Promise.all([cdn.close(), site.close()]));
@@ -118,8 +117,7 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   const csp = setup.csp ? `<meta http-equiv="Content-Security-Policy" content="${setup.csp}">` : "";
   const html = `<!doctype html><meta charset="utf-8">${csp}<link rel="icon" href="data:,">${setup.html ?? GUIDE}`;
   writeFileSync(join(folder, "index.html"), local(html).replaceAll("SIGNAL", server.url));
-  if (setup.game) writeFileSync(join(folder, "game.data"), randomBytes(8e6));
-  if (setup.game === "prepared") await runCli(["prepare", folder, "--signal", server.url]);
+  if (setup.hasGame) writeFileSync(join(folder, "game.data"), randomBytes(5e6));
   if (setup.isBudgetSpent) await spendBudget(httpUrl(server, "/segments"), `${cdn.url}/video`);
   if (setup.isServerStopped) await server.close();
   const url = `${site.url.replace("127.0.0.1", setup.host ?? "127.0.0.1")}/`;
@@ -134,7 +132,7 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
       text.replaceAll(cdn.url, "CDN").replaceAll(site.url, "SITE").replaceAll(server.url, "SIGNAL"),
     async visit(): Promise<Visitor> {
       // The HTTP cache of a private window takes no large file.
-      const isOrdinary = setup.isOneBrowser || (setup.game && opened.length === 0);
+      const isOrdinary = setup.isOneBrowser || (setup.hasGame && opened.length === 0);
       const context = isOrdinary
         ? shared.browser.defaultBrowserContext()
         : await shared.browser.createBrowserContext();
@@ -149,7 +147,7 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
       const { stdout } = await runCli([
         "check",
         url,
-        ...(setup.game ? [] : ["--playlist", playlist]),
+        ...(setup.hasGame ? [] : ["--playlist", playlist]),
         "--skip",
         "stun,turn,transfer,relay",
       ]);
