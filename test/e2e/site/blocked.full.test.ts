@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
-import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
+import type { Stage, Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
   controlled,
   get,
+  openWorkerStage,
   type PageWindow,
   servePage,
-  serveWorker,
   workerTag,
 } from "./support/worker-page.ts";
 
@@ -62,8 +62,7 @@ function kept({ page }: Pick<Viewer, "page">): Promise<string[]> {
 describe("where no WebRTC comes through", () => {
   let stage: Stage;
   before(async () => {
-    stage = await openStage({ sizes: SIZES });
-    await serveWorker(stage);
+    stage = await openWorkerStage({ sizes: SIZES });
     servePage(stage, "/patient.html", workerTag(stage, PATIENT).replace(/data-worker="\S+"/, ""));
     servePage(stage, "/in-place.html", workerTag(stage, PATIENT));
     const seeder = await stage.open();
@@ -85,7 +84,6 @@ describe("where no WebRTC comes through", () => {
     await assertEarly(viewer);
     await waitFor(() => kept(viewer), {
       until: (keys) => keys.length === 1,
-      seconds: 20,
       otherwise: "Nothing is kept",
     });
     assertRight(stage, await fetchAll(viewer, ["b.bin"]));
@@ -107,7 +105,6 @@ describe("where no WebRTC comes through", () => {
     assert.equal(await controlled(viewer.page), true);
     await waitFor(() => kept(viewer), {
       until: (keys) => keys.length === 1,
-      seconds: 20,
       otherwise: "Nothing is kept",
     });
     await viewer.page.reload();

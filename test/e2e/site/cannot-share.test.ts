@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { casesOf } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import type { Viewer } from "#test/support/pages/stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { linesOf, openVideoSite, play, SEGMENT_BYTES, SEGMENTS, until, WAYS_IN } from "./support/way-in.ts";
@@ -77,28 +77,30 @@ const CASES: Case[] = [
 const WITHOUT_ENGINE = ["rivulet-diagnosis.js", "rivulet-waiting-reports.js"];
 const said = (viewer: Viewer) => waitFor(() => linesOf(viewer).length > 0);
 
-for (const [index, { name, options = "", server, before = "", query, code, line }] of CASES.entries()) {
-  const ways = Object.entries(WAYS_IN);
-  for (const [way, html] of casesOf(index % 2 ? ways : ways.reverse(), 1))
-    test(`a ${way}'s page ${name} says so once, and loads no engine`, async (t) => {
-      const { visit, scripts } = await openVideoSite(t, server);
-      const viewer = await visit(`<script>${before}</script>${html(`{ signal: "SIGNAL", ${options} }`)}`);
-      await play(viewer, SEGMENTS, query);
-      await said(viewer);
-      await play(viewer, SEGMENTS, query);
-      assert.match(linesOf(viewer).join("\n"), line);
-      assert.deepEqual(
-        [linesOf(viewer).length, await viewer.page.evaluate("problems")],
-        [1, code ? [code] : []],
-      );
-      assert.deepEqual(
-        scripts().filter((script) => !WITHOUT_ENGINE.includes(script)),
-        [],
-      );
-    });
+for (const [index, { name, options = "", server, before = "", query, code, line }] of casesOf(
+  CASES,
+).entries()) {
+  const way = index % 2 ? "tag" : "module";
+  const html = WAYS_IN[way];
+  test(`a ${way}'s page ${name} says so once, and loads no engine`, async (t) => {
+    const { visit, scripts } = await openVideoSite(t, server);
+    const viewer = await visit(`<script>${before}</script>${html(`{ signal: "SIGNAL", ${options} }`)}`);
+    await play(viewer, SEGMENTS, query);
+    await said(viewer);
+    await play(viewer, SEGMENTS, query);
+    assert.match(linesOf(viewer).join("\n"), line);
+    assert.deepEqual(
+      [linesOf(viewer).length, await viewer.page.evaluate("problems")],
+      [1, code ? [code] : []],
+    );
+    assert.deepEqual(
+      scripts().filter((script) => !WITHOUT_ENGINE.includes(script)),
+      [],
+    );
+  });
 }
 
-test("a page that leaves HLS to the browser is told what to do, and loads no engine", async (t) => {
+fullTest("a page that leaves HLS to the browser is told what to do, and loads no engine", async (t) => {
   const { visit, scripts } = await openVideoSite(t);
   const video = '<video muted autoplay src="/assets/index.m3u8"></video>';
   const viewer = await visit(`<script src="/sdk/rivulet.js" data-signal="SIGNAL"></script>${video}${video}`);
@@ -111,7 +113,7 @@ test("a page that leaves HLS to the browser is told what to do, and loads no eng
   );
 });
 
-test("an excluded title is not announced, and another title is, both without the engine", async (t) => {
+fullTest("an excluded title is not announced, and another title is, both without the engine", async (t) => {
   const { visit, scripts } = await openVideoSite(t);
   const watch = async (exclude: string) => {
     const tag = `<script src="/sdk/rivulet.js" data-signal="SIGNAL" data-exclude="${exclude}"></script>`;

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { openStage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 
-const SIZES = { "video.bin": 2_000_000, "photo.bin": 40_000 };
+const SIZES = { "video.bin": 400_000, "photo.bin": 40_000 };
 const NAMES = Object.keys(SIZES);
 
 test("visitors of two deployments share the files that both have", { timeout: 120_000 }, async (t) => {

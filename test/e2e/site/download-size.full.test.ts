@@ -15,10 +15,12 @@ import { launchChromium } from "../../support/chromium.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { clickLink, connected, DownloadFolder, saveTo } from "./support/downloads.ts";
+import { withoutTimeLimits } from "./support/time-limits.ts";
 import { controlled, text } from "./support/worker-page.ts";
 
 const dist = fileURLToPath(new URL("../../../packages/sdk/dist/", import.meta.url));
-const SIZE_MIB = 2048;
+const SIZE_MIB = 768;
+const QUOTA_BYTES = (SIZE_MIB / 4) * MIB;
 const SECONDS = 600;
 
 /** Writes a file of which no two pieces are equal. Returns its SHA-256, hex. */
@@ -62,14 +64,14 @@ test("a download of four times the store's quota takes flat memory, outlives its
   t.after(() => origin.close());
   // On disk, so that it is not older than its files.
   await writeFile(join(root, "rivulet.json"), (await buildManifest({ directory: root })).text);
-  const tag = `<script src="/rivulet.js" data-signal="${server.url}" data-manifest="/files/rivulet.json" data-worker="/rivulet-sw.js"></script>`;
+  const tag = `<script src="/rivulet.js" data-signal="${server.url}" data-manifest="/files/rivulet.json" data-worker="/rivulet-sw.js" data-quota-bytes="${QUOTA_BYTES}"></script>`;
   origin.files.set("/page.html", text(`<!doctype html>${tag}`));
 
   // Each has a browser's default context, as others keep IndexedDB in memory.
   const visit = async (script: string) => {
     const chromium = await launchChromium({ networkEnabled: false });
     t.after(() => chromium.close());
-    const { page } = await watchedPage(chromium.browser.defaultBrowserContext());
+    const { page } = await watchedPage(chromium.browser.defaultBrowserContext(), withoutTimeLimits);
     await page.goto(`${origin.url}/page.html`);
     await controlled(page);
     await page.evaluate(

@@ -1,15 +1,22 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { type TestContext, test } from "node:test";
+import { rm } from "node:fs/promises";
+import { after, before, describe, type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
-import { launchFirefox } from "../../support/firefox.ts";
+import { type Firefox, launchFirefox } from "../../support/firefox.ts";
 import { holdResponses } from "../../support/hold-responses.ts";
-import { openStage, type Stage } from "../../support/pages/stage.ts";
+import type { Stage } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
-import { watchedPage } from "../../support/pages/watched-page.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { clickLink, connected, DownloadFolder, finalState, openDownloader } from "./support/downloads.ts";
-import { controlled, servePage, serveWorker, text, workerTag } from "./support/worker-page.ts";
+import {
+  controlled,
+  extendServiceWorkerLimits,
+  openWorkerStage,
+  servePage,
+  text,
+  workerTag,
+} from "./support/worker-page.ts";
 
 const NAME = "setup.zip";
 const PATH = `/assets/${NAME}`;
@@ -18,9 +25,8 @@ const UNMARKED = `href="${PATH}" download`;
 const MARKED = `data-rivulet ${UNMARKED}`;
 
 async function openSite(t: TestContext): Promise<Stage & { readonly hash: string | undefined }> {
-  const stage = await openStage({ sizes: { [NAME]: SIZE_BYTES } });
+  const stage = await openWorkerStage({ sizes: { [NAME]: SIZE_BYTES } });
   t.after(() => stage.close());
-  await serveWorker(stage);
   return { ...stage, hash: stage.hashes.get(NAME) };
 }
 
@@ -180,46 +186,52 @@ test("the site's own Service Worker does not get a download, and updates when th
   await waitFor(() => page.evaluate("next.state !== 'installing' && next.state !== 'redundant'"));
 });
 
-/** A visitor with Firefox, whose page the Service Worker controls. */
-async function openFirefox(t: TestContext, stage: Stage): Promise<{ page: Page; folder: DownloadFolder }> {
-  const folder = await DownloadFolder.create(t);
-  const firefox = await launchFirefox(folder.firefoxPreferences);
-  t.after(() => firefox.close());
-  const { page } = await watchedPage(firefox.browser.defaultBrowserContext());
-  await page.goto(`${stage.origin.url}/worker.html`);
-  await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
-  return { page, folder };
-}
-
-test("Firefox downloads from peers, and finishes a download whose page is left immediately", async (t) => {
-  const stage = await openSite(t);
-  await openSeeder(t, stage);
-  const { page, folder } = await openFirefox(t, stage);
-  await findSeeder(page);
-  // On a busy machine the origin may seem too slow, and the browser then downloads the file itself.
-  let attempts = 0;
-  await waitFor(async () => {
-    const name = `Größe ${attempts++}.zip`;
-    stage.origin.log.reset();
-    await clickLink(page, `data-rivulet href="${PATH}" download="${name}"`);
-    assert.equal(await folder.saved(name), stage.hash);
-    return (await finalState(page)) === "done";
+describe("Firefox", () => {
+  /** `SAMPLE_MS` of service-worker/download-response.ts: an origin that misses it is too slow. */
+  const SAMPLE_MS = 500;
+  let firefox: Firefox;
+  let folder: DownloadFolder;
+  before(async () => {
+    folder = await DownloadFolder.create({ after: () => undefined });
+    firefox = await launchFirefox(folder.firefoxPreferences);
   });
-  assert.ok(stage.copies() < 0.5, `the origin sent ${stage.copies()} copies`);
-  await clickLink(page, `${MARKED} onclick="setTimeout(() => location = '/blank.html')"`);
-  assert.equal(await folder.saved(NAME), stage.hash);
-});
+  after(async () => {
+    await firefox?.close();
+    await rm(folder.path, { recursive: true, force: true });
+  });
 
-test("Firefox itself downloads what would outlast the Service Worker", async (t) => {
-  const stage = await openSite(t);
-  await openSeeder(t, stage);
-  const { page, folder } = await openFirefox(t, stage);
-  await findSeeder(page);
-  stage.origin.pace.bytesPerSecond = SIZE_BYTES / 60;
-  await clickLink(page, `data-rivulet href="${PATH}" download="named.zip"`);
-  assert.equal(await finalState(page), "origin");
-  await page.goto("about:blank");
-  await folder.started();
-  stage.origin.pace.bytesPerSecond = undefined;
-  assert.equal(await folder.saved("named.zip"), stage.hash);
+  /** A page that the Service Worker controls, and that knows a seeder. */
+  async function openPage(t: TestContext, stage: Stage): Promise<Page> {
+    await openSeeder(t, stage);
+    const { page } = await stage.open("/worker.html", undefined, firefox.browser.defaultBrowserContext());
+    t.after(() => page.close());
+    await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
+    await findSeeder(page);
+    return page;
+  }
+
+  test("downloads from peers, and finishes a download whose page is left immediately", async (t) => {
+    const stage = await openSite(t);
+    extendServiceWorkerLimits(stage, [SAMPLE_MS]);
+    const page = await openPage(t, stage);
+    stage.origin.log.reset();
+    await clickLink(page, `data-rivulet href="${PATH}" download="Größe.zip"`);
+    assert.equal(await folder.saved("Größe.zip"), stage.hash);
+    assert.equal(await finalState(page), "done");
+    assert.ok(stage.copies() < 0.5, `the origin sent ${stage.copies()} copies`);
+    await clickLink(page, `${MARKED} onclick="setTimeout(() => location = '/blank.html')"`);
+    assert.equal(await folder.saved(NAME), stage.hash);
+  });
+
+  test("itself downloads what would outlast the Service Worker", async (t) => {
+    const stage = await openSite(t);
+    const page = await openPage(t, stage);
+    stage.origin.pace.bytesPerSecond = SIZE_BYTES / 60;
+    await clickLink(page, `data-rivulet href="${PATH}" download="named.zip"`);
+    assert.equal(await finalState(page), "origin");
+    await page.goto("about:blank");
+    await folder.started();
+    stage.origin.pace.bytesPerSecond = undefined;
+    assert.equal(await folder.saved("named.zip"), stage.hash);
+  });
 });

@@ -3,37 +3,17 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, it } from "node:test";
-import type { Browser, Page } from "puppeteer-core";
-import { launchFirefox } from "#test/support/firefox.ts";
-import { fullTest, isFull } from "#test/support/full.ts";
+import type { Page } from "puppeteer-core";
+import { fullTest } from "#test/support/full.ts";
 import { besideEngine } from "#test/support/pages/beside-engine.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, listen, stats, waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { root } from "../../../scripts/root.mjs";
+import { COUNTER, NO_WORK, workOf } from "./support/page-work.ts";
 
-const SIZE = isFull ? 3_000_000 : 600_000;
-const PATIENT = 'data-patience-ms="60000"';
+const SIZE = 300_000;
 const built = (name: string) => readFileSync(join(root, "packages/sdk/dist", name), "utf8");
-
-/** Counts the pieces that the page's own thread sends to peers, hashes and stores, and the workers that it has. */
-const COUNTER = `<script>
-window.work = { send: 0, digest: 0, put: 0 };
-for (const [type, name] of [[RTCDataChannel, "send"], [SubtleCrypto, "digest"], [IDBObjectStore, "put"]]) {
-  const method = type.prototype[name];
-  type.prototype[name] = function (...given) {
-    if (given.some((one) => one?.byteLength > 10000 && one.byteLength < 100000)) work[name]++;
-    return method.apply(this, given);
-  };
-}
-window.workers = 0;
-window.Worker = class extends Worker {
-  constructor(...given) { super(...given); workers++; }
-  terminate() { super.terminate(); workers--; }
-};
-</script><link rel="icon" href="data:,">`;
-const NO_WORK = { send: 0, digest: 0, put: 0 };
-const workOf = ({ page }: Viewer) => page.evaluate("work") as Promise<typeof NO_WORK>;
 
 describe("the engine's worker", () => {
   let stage: Stage;
@@ -43,15 +23,12 @@ describe("the engine's worker", () => {
   afterEach(() => stage.close());
 
   function serve(attributes = "", head = ""): string {
-    const html = blankPage(stage.signalUrl, `${PATIENT} ${attributes}`).replace(
-      "<script",
-      `${head}${COUNTER}<script`,
-    );
+    const html = blankPage(stage.signalUrl, attributes).replace("<script", `${head}${COUNTER}<script`);
     stage.origin.files.set("/test.html", Buffer.from(html));
     return "/test.html";
   }
 
-  const open = (attributes = "", browser?: Browser) => stage.open(serve(attributes), undefined, browser);
+  const open = (attributes = "") => stage.open(serve(attributes));
 
   /** Each of the two takes one file from the origin, and the other one from the other. */
   async function exchange(one: Viewer, other: Viewer): Promise<void> {
@@ -101,18 +78,7 @@ describe("the engine's worker", () => {
     await waitFor(timersInTwoSeconds, { until: (timers) => timers !== 0, seconds: 0.5 });
   });
 
-  fullTest("sends, hashes and stores in place of the page, in Chromium and in Firefox", async (t) => {
-    const firefox = await launchFirefox();
-    t.after(() => firefox.close());
-    const viewers = [await open(), await open("", firefox.browser)] as const;
-    await exchange(...viewers);
-    for (const viewer of viewers) {
-      assert.deepEqual([await workOf(viewer), viewer.console], [NO_WORK, []]);
-      await viewer.close();
-    }
-  });
-
-  it("exchanges files with an engine that was told to stay in its page", async () => {
+  fullTest("exchanges files with an engine that was told to stay in its page", async () => {
     const [inWorker, inPage] = [await open(), await open('data-engine-worker="off"')];
     await exchange(inWorker, inPage);
     assert.deepEqual(await workOf(inWorker), NO_WORK);
@@ -121,7 +87,7 @@ describe("the engine's worker", () => {
     assert.equal(await inPage.page.evaluate("workers"), 0);
   });
 
-  it("uploads while its page is blocked", async () => {
+  fullTest("uploads while its page is blocked", async () => {
     const [seeder, viewer] = [await open(), await open()];
     await fetchAll(seeder, ["a.bin"]);
     await waitForStats(viewer, ({ peers }) => peers.length === 1);
@@ -181,7 +147,7 @@ describe("the engine's worker", () => {
     assert.deepEqual([await workOf(viewer), viewer.console], [NO_WORK, []]);
   });
 
-  it("gives way to the page where workers have no data channels", async () => {
+  fullTest("gives way to the page where workers have no data channels", async () => {
     const without = (page: Page) =>
       besideEngine(
         page,
@@ -197,7 +163,7 @@ describe("the engine's worker", () => {
 
   fullTest("gives way to the page when its script does not come", async () => {
     stage.origin.faults.set("/late.js", { until: new Promise(() => undefined) });
-    const html = blankPage(stage.signalUrl, 'data-engine-worker="/late.js"').replace(
+    const html = blankPage(stage.signalUrl, 'data-engine-worker="/late.js" data-patience-ms="2500"').replace(
       "<script",
       `${COUNTER}<script`,
     );

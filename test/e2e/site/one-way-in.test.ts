@@ -38,29 +38,32 @@ for (const [way, html] of casesOf(Object.entries(WAYS_IN))) {
     assert.equal(stage.origin.log.requests("/sdk/rivulet-core.js").length, 0);
   });
 
-  test(`a ${way}'s instance shares from behind a proxy, and says once that it was destroyed`, async (t) => {
-    const { visit } = await openVideoSite(t);
-    const open = async () => {
-      const viewer = await visit(html(PLAIN));
-      await viewer.page.evaluate("void (rivulet = new Proxy(rivulet, {}))");
-      return viewer;
-    };
-    const first = await open();
-    await first.page.evaluate('rivulet.keep("blob:null/1", new Uint8Array(1))');
-    await play(first);
-    const second = await open();
-    await play(second, SEGMENTS.slice(0, 1));
-    for (const viewer of [first, second]) await until(viewer, connected);
-    // The service hashes only segments that a viewer has reported.
-    await until(first, 'posted.some((body) => body.includes("5.ts"))');
-    await play(second, SEGMENTS.slice(1));
-    await until(second, `rivulet.stats.peerBytes >= ${SEGMENT_BYTES}`);
+  fullTest(
+    `a ${way}'s instance shares from behind a proxy, and says once that it was destroyed`,
+    async (t) => {
+      const { visit } = await openVideoSite(t);
+      const open = async () => {
+        const viewer = await visit(html(PLAIN));
+        await viewer.page.evaluate("void (rivulet = new Proxy(rivulet, {}))");
+        return viewer;
+      };
+      const first = await open();
+      await first.page.evaluate('rivulet.keep("blob:null/1", new Uint8Array(1))');
+      await play(first);
+      const second = await open();
+      await play(second, SEGMENTS.slice(0, 1));
+      for (const viewer of [first, second]) await until(viewer, connected);
+      // The service hashes only segments that a viewer has reported.
+      await until(first, 'posted.some((body) => body.includes("5.ts"))');
+      await play(second, SEGMENTS.slice(1));
+      await until(second, `rivulet.stats.peerBytes >= ${SEGMENT_BYTES}`);
 
-    await second.page.evaluate("rivulet.destroy()");
-    await play(second);
-    assert.match(linesOf(second).join("\n"), /^[^\n]*destroyed Rivulet[^\n]*$/);
-    await until(second, "sockets.every(({ readyState }) => readyState > 1)");
-  });
+      await second.page.evaluate("rivulet.destroy()");
+      await play(second);
+      assert.match(linesOf(second).join("\n"), /^[^\n]*destroyed Rivulet[^\n]*$/);
+      await until(second, "sockets.every(({ readyState }) => readyState > 1)");
+    },
+  );
 }
 
 fullTest(
@@ -97,12 +100,15 @@ fullTest(
   },
 );
 
-test("while the module's engine does not load, a lookup ends, and destroy closes its early socket", async (t) => {
-  const { visit, stage } = await openVideoSite(t);
-  stage.origin.faults.set("/sdk/rivulet-core.js", { silent: true });
-  const viewer = await visit(WAYS_IN.module('{ signal: "SIGNAL", patienceMs: 1 }'));
-  await until(viewer, "sockets.length === 1");
-  assert.equal(await viewer.page.evaluate('rivulet.lookUp("/assets/0.ts")'), undefined);
-  await viewer.page.evaluate("rivulet.destroy()");
-  assert.ok(await viewer.page.evaluate("sockets[0].readyState > 1"));
-});
+fullTest(
+  "while the module's engine does not load, a lookup ends, and destroy closes its early socket",
+  async (t) => {
+    const { visit, stage } = await openVideoSite(t);
+    stage.origin.faults.set("/sdk/rivulet-core.js", { silent: true });
+    const viewer = await visit(WAYS_IN.module('{ signal: "SIGNAL", patienceMs: 1 }'));
+    await until(viewer, "sockets.length === 1");
+    assert.equal(await viewer.page.evaluate('rivulet.lookUp("/assets/0.ts")'), undefined);
+    await viewer.page.evaluate("rivulet.destroy()");
+    assert.ok(await viewer.page.evaluate("sockets[0].readyState > 1"));
+  },
+);

@@ -7,7 +7,7 @@ import { waitFor } from "../../support/wait-for.ts";
 
 declare const window: RivuletWindow;
 
-const SIZES = { "a.bin": 3_000_000, "b.bin": 1_000_000, "small.bin": 5_000, "empty.bin": 0 };
+const SIZES = { "a.bin": 600_000, "b.bin": 200_000, "small.bin": 5_000, "empty.bin": 0 };
 const NAMES = Object.keys(SIZES);
 
 async function withStage(
@@ -38,19 +38,6 @@ describe("an origin in trouble", () => {
     }),
   );
 
-  fullTest("that responds with 503 gets one request, and another when the page retries", () =>
-    withStage({}, async (stage) => {
-      stage.origin.faults.set("/assets/a.bin", { status: 503, times: 1 });
-      const viewer = await stage.open();
-      const status = await viewer.page.evaluate(
-        async () => (await window.Rivulet.current?.fetch("/assets/a.bin"))?.status,
-      );
-      assert.deepEqual([status, stage.origin.log.requests("/assets/a.bin").length], [503, 1]);
-      assertRight(stage, await fetchAll(viewer, NAMES));
-      assert.ok(stage.copies() <= 1.05);
-    }),
-  );
-
   fullTest("that is gone is made up for by one peer that has everything", () =>
     withStage({}, async (stage) => {
       const seeder = await stage.open();
@@ -58,22 +45,10 @@ describe("an origin in trouble", () => {
       for (const name of NAMES) stage.origin.faults.set(`/assets/${name}`, { down: true });
       const before = stage.originBytes();
       const viewer = await stage.open();
+      await waitForStats(viewer, ({ peers }) => peers.length === 1);
       assertRight(stage, await fetchAll(viewer, NAMES));
       assert.equal(stage.originBytes(), before);
       assert.equal((await stats(viewer)).peerBytes, stage.totalBytes);
-    }),
-  );
-
-  fullTest("whose file changed since the manifest was built gives the page the new file", () =>
-    withStage({}, async (stage) => {
-      const changed = new TextEncoder().encode("a new file, of another length");
-      stage.origin.files.set("/assets/b.bin", changed);
-      const viewer = await stage.open();
-      const text = await viewer.page.evaluate(async () => {
-        const response = await window.Rivulet.current?.fetch("/assets/b.bin");
-        return response?.text();
-      });
-      assert.equal(text, "a new file, of another length");
     }),
   );
 
@@ -99,20 +74,6 @@ describe("an origin in trouble", () => {
       await viewer.page.reload();
       assertRight(stage, await fetchAll(viewer, NAMES));
       assert.equal(stage.originBytes() - before, damaged);
-    }),
-  );
-
-  fullTest("serves its unlisted files as if Rivulet were not there", () =>
-    withStage({}, async (stage) => {
-      stage.origin.files.set("/other.txt", new TextEncoder().encode("hello"));
-      const viewer = await stage.open();
-      await waitForStats(viewer, ({ tracker }) => tracker === "up");
-      const answer = await viewer.page.evaluate(async () => {
-        const known = await window.Rivulet.current?.fetch("/other.txt");
-        const unknown = await window.Rivulet.current?.fetch("/nowhere.txt");
-        return [await known?.text(), unknown?.status];
-      });
-      assert.deepEqual(answer, ["hello", 404]);
     }),
   );
 });

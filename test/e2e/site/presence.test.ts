@@ -7,7 +7,7 @@ import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
 import { MAX_MANIFEST_BYTES } from "#sdk/content/limits.ts";
 import { CATALOGUE } from "#sdk/platform/store/indexeddb-records.ts";
-import { fullTest, isFull } from "#test/support/full.ts";
+import { fullTest } from "#test/support/full.ts";
 import { blankPage, openStage, type StageOptions, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "#test/support/pages/visit.ts";
 import { VISITS } from "#test/support/pages/visits.ts";
@@ -102,7 +102,7 @@ test("a visitor who is alone, also in two tabs, stays within the budget and stor
   );
 });
 
-test("a viewer who is alone plays with hls.js within the budget", async (t) => {
+fullTest("a viewer who is alone plays with hls.js within the budget", async (t) => {
   const stage = await openHlsStage({ media: mediaFiles(), playlists: mediaPlaylists() });
   t.after(() => stage.close());
   stage.put(
@@ -145,12 +145,7 @@ fullTest(
     await heard(first, "peers");
     await load(first, "b.bin", "{ headers: { authorization: 'secret' } }");
     // A player that never gets ahead delays the engine by ten seconds.
-    const dueInMs = isFull ? 0 : 30_000;
-    await play(
-      first,
-      ["b.bin"],
-      `{ headers: { authorization: 'secret' }, playback: { dueInMs: ${dueInMs} } }`,
-    );
+    await play(first, ["b.bin"], "{ headers: { authorization: 'secret' } }");
     await load(first, "a.bin");
     await first.page.evaluate(
       "pieces = []; void Rivulet.current.on('piece', ({ path }) => pieces.push(path))",

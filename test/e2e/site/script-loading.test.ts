@@ -26,6 +26,10 @@ const NO_MODULEPRELOAD = "<script>DOMTokenList.prototype.supports = () => false<
 let stage: Stage;
 let cdn: TestOrigin;
 let viewer: Viewer;
+/** Tests share one tab of each browser, which halves their cost. */
+const tabs = new Map<Browser | undefined, Viewer>();
+/** The length of the tab's console when the test's page was opened. */
+let earlierLines = 0;
 
 const serve = (host: TestOrigin, path: string, text: string) => host.files.set(path, Buffer.from(text));
 const options = () => `data-signal="${stage.signalUrl}" data-manifest="/rivulet.json"`;
@@ -33,7 +37,8 @@ const tag = (attributes = "", src = `${cdn.url}/rivulet.js`) =>
   `<script src="${src}" ${options()} ${attributes}></script>`;
 const whole = () => `data-engine="${cdn.url}/rivulet-engine.js"`;
 const policy = (text: string) => `<meta http-equiv="Content-Security-Policy" content="${text}">`;
-const complaints = () => viewer.console.filter((line) => line.startsWith("[rivulet]"));
+const consoleLines = () => viewer.console.slice(earlierLines);
+const complaints = () => consoleLines().filter((line) => line.startsWith("[rivulet]"));
 
 /** Opens the page, and returns `running` or the message of the error that the engine failed with. */
 async function open(html: string, browser?: Browser): Promise<string> {
@@ -42,7 +47,11 @@ async function open(html: string, browser?: Browser): Promise<string> {
     "/test.html",
     `<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,">${html}`,
   );
-  viewer = await stage.open("/test.html", undefined, browser);
+  viewer =
+    tabs.get(browser) ?? (await stage.open("/blank.html", undefined, browser?.defaultBrowserContext()));
+  tabs.set(browser, viewer);
+  earlierLines = viewer.console.length;
+  await viewer.page.goto(`${stage.origin.url}/test.html`);
   const outcome = "(window.own ?? Rivulet.current).ready.then(() => 'running', (error) => error.message)";
   return String(await viewer.page.evaluate(outcome));
 }
@@ -54,7 +63,7 @@ function opensPanel(): Promise<unknown> {
 async function assertWorks(html: string, browser?: Browser): Promise<void> {
   assert.equal(await open(html, browser), "running");
   assert.equal(await opensPanel(), true);
-  assert.deepEqual(viewer.console, []);
+  assert.deepEqual(consoleLines(), []);
 }
 
 describe("rivulet.js", () => {
@@ -77,7 +86,7 @@ describe("rivulet.js", () => {
     });
   });
   afterEach(async () => {
-    await viewer.close();
+    await viewer.page.goto(`${stage.origin.url}/blank.html`);
     await cdn.close();
   });
 
@@ -108,7 +117,7 @@ describe("rivulet.js", () => {
     });
   }
 
-  it("with integrity refuses an engine of which one byte is changed", async () => {
+  fullTest("with integrity refuses an engine of which one byte is changed", async () => {
     serve(cdn, "/rivulet-engine.js", built("rivulet-engine.js").replace(/\n$/, " "));
     assert.match(await open(tag(CHECKED)), /unmodified/);
   });
@@ -131,7 +140,7 @@ describe("rivulet.js", () => {
     ["with data-engine does not request", whole, 0],
     ["starts where the site does not serve", () => "", 1],
   ] as const)
-    it(`in a viewer's page ${how} rivulet-waiting-reports.js`, async () => {
+    fullTest(`in a viewer's page ${how} rivulet-waiting-reports.js`, async () => {
       cdn.faults.set("/rivulet-waiting-reports.js", { status: 404 });
       const outcome = await open(`<script src="${cdn.url}/rivulet.js" ${attributes()}></script><script>
         own = new Rivulet.Rivulet({ signal: "${stage.signalUrl}" });
@@ -143,18 +152,18 @@ describe("rivulet.js", () => {
       );
     });
 
-  it("finds its scripts from the short address that jsDelivr serves itself", async () => {
+  fullTest("finds its scripts from the short address that jsDelivr serves itself", async () => {
     serve(cdn, "/npm/@rivulet/sdk", built("rivulet.js"));
     await assertWorks(tag("", `${cdn.url}/npm/@rivulet/sdk`));
   });
 
-  it("finds its scripts from the short address that unpkg redirects", async () => {
+  fullTest("finds its scripts from the short address that unpkg redirects", async () => {
     const location = `/npm/@rivulet/sdk@${VERSION}/dist/rivulet.js`;
     cdn.faults.set("/npm/@rivulet/sdk@0", { status: 302, headers: { location } });
     await assertWorks(tag(CHECKED, `${cdn.url}/npm/@rivulet/sdk@0`));
   });
 
-  it("finds a renamed engine by data-engine, also when it is renamed itself", async () => {
+  fullTest("finds a renamed engine by data-engine, also when it is renamed itself", async () => {
     serve(stage.origin, "/p2p.js", built("rivulet.js"));
     serve(cdn, "/engine.3fa9.js", built("rivulet-engine.js"));
     await assertWorks(tag(`data-engine="${cdn.url}/engine.3fa9.js"`, "/p2p.js"));
@@ -165,31 +174,31 @@ describe("rivulet.js", () => {
     ["first", ""],
     ["after a line without a semicolon", "var before = 1\n"],
   ])
-    it(`joined ${where} into a site's own file leaves the site's code as it is`, async () => {
+    fullTest(`joined ${where} into a site's own file leaves the site's code as it is`, async () => {
       serve(stage.origin, "/all.js", `${start}${built("rivulet.js")}undeclared = 1`);
       await assertWorks(tag('data-engine="sdk/rivulet-engine.js"', "/all.js"));
       assert.equal(await viewer.page.evaluate("undeclared"), 1);
     });
 
   for (const type of ["text/javascript", "module"])
-    it(`works inside the page itself, as ${type}`, async () => {
+    fullTest(`works inside the page itself, as ${type}`, async () => {
       await assertWorks(
         `<script type="${type}" ${options()} data-engine="/sdk/rivulet-engine.js">${built("rivulet.js")}</script>`,
       );
     });
 
-  it("as a module takes no block of data for its tag", async () => {
+  fullTest("as a module takes no block of data for its tag", async () => {
     await assertWorks(
       `<script type="application/json" data-manifest="app">{}</script>${tag('type="module"')}`,
     );
   });
 
-  it("says where it looked for the engine, and names data-engine", async () => {
+  fullTest("says where it looked for the engine, and names data-engine", async () => {
     serve(cdn, "/js/all.js", built("rivulet.js"));
     assert.match(await open(tag("", `${cdn.url}/js/all.js`)), /\/js\/rivulet-engine\.js.* data-engine/);
   });
 
-  it("names CORS when the host sends no such headers", async () => {
+  fullTest("names CORS when the host sends no such headers", async () => {
     await cdn.close();
     cdn = await startTestOrigin({ root: DIST, cors: false });
     assert.match(await open(tag()), /by CORS/);
@@ -205,30 +214,32 @@ describe("rivulet.js", () => {
     ["require-trusted-types-for 'script'; trusted-types rivulet", CHECKED],
     ["require-trusted-types-for 'script'; trusted-types 'none'", CHECKED],
   ] as const)
-    it(`with ${attributes} does not violate ${text}`.replaceAll(HASH, "sha384-…"), () =>
+    fullTest(`with ${attributes} does not violate ${text}`.replaceAll(HASH, "sha384-…"), () =>
       assertWorks(policy(text) + tag(attributes)),
     );
 
-  it("runs no engine that Trusted Types keep it from checking, and names the CSP", async () => {
+  fullTest("runs no engine that Trusted Types keep it from checking, and names the CSP", async () => {
     const html = policy("require-trusted-types-for 'script'; trusted-types 'none'") + tag(CHECKED);
     assert.match(await open(NO_MODULEPRELOAD + html), /in the CSP/);
   });
 
-  it("does not violate strict-dynamic when a trusted script adds it without a nonce", async () => {
+  fullTest("does not violate strict-dynamic when a trusted script adds it without a nonce", async () => {
     await assertWorks(`${policy("script-src 'nonce-abc' 'strict-dynamic'")}<script nonce="abc">
       const tag = Object.assign(document.createElement("script"), { src: "${cdn.url}/rivulet.js" });
       Object.assign(tag.dataset, { signal: "${stage.signalUrl}", manifest: "/rivulet.json" });
       document.head.append(tag)</script>`);
   });
 
-  it("gives its nonce and data-engine to an instance that the page makes", async () => {
+  fullTest("gives its nonce and data-engine to an instance that the page makes", async () => {
     const outcome = await open(`${policy("script-src 'nonce-abc'")}
       <script nonce="abc" src="${cdn.url}/rivulet.js" data-engine="/sdk/rivulet-engine.js"></script>
       <script nonce="abc">own = new Rivulet.Rivulet({ signal: "${stage.signalUrl}", manifest: "/rivulet.json" })</script>`);
-    assert.deepEqual([outcome, viewer.console], ["running", []]);
+    assert.deepEqual([outcome, consoleLines()], ["running", []]);
   });
 
-  it("says its version, and names each script of another one once", async () => {
+  fullTest("says its version, and names each script of another one once", async (t) => {
+    // Its Service Worker would control the later tests' pages.
+    t.after(() => tabs.delete(undefined));
     for (const name of ["rivulet-beacon.js", "rivulet-panel.js"]) serve(cdn, `/${name}`, other(name));
     for (const name of ["rivulet-sw.js", "rivulet.js"]) serve(stage.origin, `/${name}`, other(name));
     assert.equal(
@@ -249,7 +260,7 @@ describe("rivulet.js", () => {
     ]);
   });
 
-  it("is named by a rivulet-hls.js of another version", async () => {
+  fullTest("is named by a rivulet-hls.js of another version", async () => {
     serve(cdn, "/hls.js", readFileSync(join(root, "node_modules/hls.js/dist/hls.min.js"), "utf8"));
     serve(cdn, "/rivulet-hls.js", other("rivulet-hls.js"));
     serve(cdn, "/video.m3u8", "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2,\n1.ts\n#EXT-X-ENDLIST\n");
@@ -258,24 +269,27 @@ describe("rivulet.js", () => {
     await waitFor(() => complaints().join().includes(`9.9.9 with rivulet.js of ${VERSION}`));
   });
 
-  it("leaves it to share() to name a worker of another version", async () => {
+  fullTest("leaves it to share() to name a worker of another version", async () => {
     serve(stage.origin, "/worker.js", other("rivulet-share-worker.js"));
     await open(`${tag()}<script type="module">import { share } from "/sdk/share.js";
       share([new File(["text"], "a.txt")], { signal: "${stage.signalUrl}", workerUrl: "/worker.js" })</script>`);
     await waitFor(() => complaints().join().includes(`${VERSION} with rivulet-share-worker.js of 9.9.9`));
   });
 
-  it("is named by the engine when it has no version, as that of 0.1.0", async () => {
+  fullTest("is named by the engine when it has no version, as that of 0.1.0", async () => {
     serve(cdn, "/rivulet.js", `${built("rivulet.js")}delete Rivulet.version`);
     assert.equal(await open(tag(whole())), "running");
     assert.match(complaints().join(), /with rivulet\.js of 0\.1\.0/);
   });
 
-  it("names the engine of 0.1.0, which has no version and fewer exports, and leaves the page to the origin", async () => {
-    const exported = `export { Rivulet, browserEnvironment } from "${stage.origin.url}/sdk/rivulet-engine.js"`;
-    serve(cdn, "/rivulet-engine.js", exported);
-    assert.match(await open(tag(whole())), /from one release\.$/);
-    assertRight(stage, await fetchAll(viewer, ["a.bin"]));
-    assert.match(complaints().join(), /with rivulet-engine\.js of 0\.1\.0/);
-  });
+  fullTest(
+    "names the engine of 0.1.0, which has no version and fewer exports, and leaves the page to the origin",
+    async () => {
+      const exported = `export { Rivulet, browserEnvironment } from "${stage.origin.url}/sdk/rivulet-engine.js"`;
+      serve(cdn, "/rivulet-engine.js", exported);
+      assert.match(await open(tag(whole())), /from one release\.$/);
+      assertRight(stage, await fetchAll(viewer, ["a.bin"]));
+      assert.match(complaints().join(), /with rivulet-engine\.js of 0\.1\.0/);
+    },
+  );
 });

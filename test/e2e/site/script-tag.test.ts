@@ -39,13 +39,13 @@ function tinyPng(): Uint8Array {
 
 /** Whether the marked image is shown, and where its bytes came from. */
 function shownImage(viewer: Viewer): Promise<{ width: number; state: string | undefined; src: string }> {
-  return viewer.page.evaluate(async () => {
-    const img = document.querySelector("img");
-    for (let turn = 0; turn < 400 && (img?.naturalWidth ?? 0) === 0; turn++) {
-      await new Promise((resolve) => setTimeout(resolve, 25));
-    }
-    return { width: img?.naturalWidth ?? 0, state: img?.dataset.rivuletState, src: img?.currentSrc ?? "" };
-  });
+  const look = () =>
+    viewer.page.$eval("img", (img) => ({
+      width: img.naturalWidth,
+      state: img.dataset.rivuletState,
+      src: img.currentSrc,
+    }));
+  return waitFor(look, { until: ({ width }) => width > 0 });
 }
 
 describe("the script tag", () => {
@@ -79,7 +79,7 @@ describe("the script tag", () => {
     assert.ok(shown.src.startsWith("blob:"));
   });
 
-  it("leaves a marked image that no manifest lists to the browser", async () => {
+  fullTest("leaves a marked image that no manifest lists to the browser", async () => {
     stage.origin.files.set("/tag.html", encode(tag(good(), '<img data-rivulet="/image.png" alt="">')));
     const shown = await shownImage(await stage.open("/tag.html"));
     assert.equal(shown.width, 2);
@@ -95,8 +95,11 @@ describe("the script tag", () => {
     assert.equal(await finalState(page), "origin");
   });
 
-  it("sends the stats of a short visit when the visitor goes to another page", async () => {
-    stage.origin.files.set("/visit.html", encode(tag(`${good()} data-beacon="/visits"`, "")));
+  fullTest("sends the stats of a short visit when the visitor goes to another page", async () => {
+    stage.origin.files.set(
+      "/visit.html",
+      encode(tag(`${good()} data-beacon="/visits" data-patience-ms="60000"`, "")),
+    );
     const { page } = await stage.open("/visit.html", async (page) => {
       await page.evaluateOnNewDocument(() => {
         navigator.sendBeacon = (_, body) => {
@@ -170,7 +173,7 @@ describe("the script tag", () => {
     ],
   ];
   // The other bad options are refused in test/sdk/page/script-attributes.test.ts, too.
-  for (const [what, attributes, complaint] of casesOf(broken, 2)) {
+  for (const [what, attributes, complaint] of casesOf(broken)) {
     it(`with ${what} says so once, and the page loads from the origin`, async () => {
       stage.origin.files.set("/bad.json", encode('{"rivulet":1,"resources":[{"path":"../x"}]}'));
       stage.origin.files.set(
@@ -183,10 +186,11 @@ describe("the script tag", () => {
       await waitFor(() => viewer.console.some((line) => complaint.test(line)), { seconds: 60 });
       const ours = viewer.console.filter((line) => line.startsWith("[rivulet]"));
       assert.equal(ours.length, 1, ours.join("\n"));
+      await viewer.close();
     });
   }
 
-  it("in a browser without WebRTC says so once, and the page loads from the origin", async () => {
+  fullTest("in a browser without WebRTC says so once, and the page loads from the origin", async () => {
     stage.origin.files.set("/tag.html", encode(tag(good(), '<img data-rivulet="/image.png" alt="">')));
     const viewer = await stage.open("/tag.html", async (page) => {
       await page.evaluateOnNewDocument(
@@ -216,9 +220,6 @@ describe("the script tag", () => {
       return (await response.arrayBuffer()).byteLength;
     });
     assert.equal(answer, 200_000);
-    assert.ok(
-      viewer.console.some((line) => /storage-unavailable/.test(line)),
-      viewer.console.join("\n"),
-    );
+    await waitFor(() => viewer.console.some((line) => /storage-unavailable/.test(line)));
   });
 });

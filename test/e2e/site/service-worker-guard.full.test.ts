@@ -1,20 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "puppeteer-core";
-import { openStage } from "../../support/pages/stage.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import { signedToken, TOKEN_SECRET } from "../../support/signaling/tokens.ts";
 import { waitFor } from "../../support/wait-for.ts";
-import { controlled, servePage, serveWorker, workerTag } from "./support/worker-page.ts";
+import { controlled, openWorkerStage, servePage, workerTag } from "./support/worker-page.ts";
 
 const SIZE = 5_000_000;
 
 test("the files of a guarded tab and of an unguarded one each reach only that tab's engine", async (t) => {
-  const stage = await openStage({ sizes: { "paid.bin": SIZE, "free.bin": SIZE } });
+  const stage = await openWorkerStage({ sizes: { "paid.bin": SIZE, "free.bin": SIZE } });
   t.after(() => stage.close());
   const server = await runningServer(t, { tokenSecret: TOKEN_SECRET });
   const guard = `data-auth-headers="Cookie" data-token="${await signedToken({})}"`;
-  await serveWorker(stage);
   servePage(stage, "/guarded.html", workerTag(stage, guard).replace(stage.signalUrl, server.url));
   servePage(stage, "/public.html", workerTag(stage));
   const { page: guarded, context } = await stage.open("/guarded.html");

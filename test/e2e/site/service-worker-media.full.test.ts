@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, afterEach, before, beforeEach, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
-import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
+import type { Stage, Viewer } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
   controlled,
   expireManifest,
   openTab,
+  openWorkerStage,
   type PageWindow,
   servePage,
-  serveWorker,
   workerTag,
 } from "./support/worker-page.ts";
 
@@ -29,12 +29,11 @@ describe("seeking in a video under the Service Worker", () => {
   let viewer: Viewer;
   before(async () => {
     const bytes = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
-    stage = await openStage({
+    stage = await openWorkerStage({
       sizes: { "poster.jpg": 20_000 },
       files: { "video.mp4": bytes },
       bytesPerSecond: BYTES_PER_SECOND,
     });
-    await serveWorker(stage);
     const video = `<video src="${VIDEO_URL}" preload="metadata" muted></video>`;
     servePage(stage, "/video.html", workerTag(stage) + video);
     stage.origin.files.set("/unlisted.mp4", bytes);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, before, describe, it } from "node:test";
 import { fullTest } from "../../support/full.ts";
-import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
+import type { Stage, Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
@@ -10,9 +10,9 @@ import {
   controlled,
   get,
   openTab,
+  openWorkerStage,
   type PageWindow,
   servePage,
-  serveWorker,
   storedOnly,
   svgImage,
   text,
@@ -21,7 +21,7 @@ import {
 
 /** Each can be requested once: the Service Worker keeps serving a file that it has served before. */
 const PROBES = Array.from({ length: 10 }, (_, i) => `probe-${i}.bin`);
-const SIZES = { "video.bin": 3_000_000, "model.bin": 500_000, "small.bin": 1000, "late.bin": 400_000 };
+const SIZES = { "video.bin": 600_000, "model.bin": 500_000, "small.bin": 1000, "late.bin": 400_000 };
 
 /** A module, a style sheet that asks for an image, and an image that is a valid one whatever its size. */
 const FILES = {
@@ -38,12 +38,11 @@ describe("a site's Service Worker", () => {
   let viewer: Viewer;
   before(async () => {
     const video = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
-    stage = await openStage({
+    stage = await openWorkerStage({
       sizes: { ...SIZES, ...Object.fromEntries(PROBES.map((name) => [name, 100_000])) },
       files: { ...FILES, "video.mp4": video },
       cacheControl: "max-age=0",
     });
-    await serveWorker(stage);
     viewer = await stage.open("/worker.html", async (page) => {
       await page.evaluateOnNewDocument(`for (const { prototype } of [MessagePort, ServiceWorker]) {
         const { postMessage } = prototype;
@@ -77,7 +76,6 @@ describe("a site's Service Worker", () => {
     const model = async () => (await stats(viewer)).resources.find(({ path }) => path.endsWith("model.bin"));
     await waitFor(model, {
       until: (seen) => seen?.originBytes === 500_000,
-      seconds: 10,
       otherwise: "It was not taken over from the browser's cache",
     });
   });
@@ -88,12 +86,14 @@ describe("a site's Service Worker", () => {
       other = await stage.open("/worker.html");
       assert.equal(await controlled(other.page), true);
       const look = async () => (await stats(other)).peers.length;
-      await waitFor(look, { until: (seen) => seen > 0, seconds: 10, otherwise: "Nobody connected" });
+      await waitFor(look, { until: (seen) => seen > 0, otherwise: "Nobody connected" });
     });
     after(async () => {
-      await other.close();
+      // A closed context says no goodbye, and its connection would have to time out.
+      await other.page.evaluate("Rivulet.current.destroy()");
       const look = async () => (await stats(viewer)).peers.length;
-      await waitFor(look, { until: (seen) => seen === 0, seconds: 20, otherwise: "It is connected still" });
+      await waitFor(look, { until: (seen) => seen === 0, otherwise: "It is connected still" });
+      await other.close();
     });
 
     it("responds with the headers that the origin sends, the right bytes, and ranges", async () => {
@@ -172,7 +172,7 @@ describe("a site's Service Worker", () => {
     const bytes = names.reduce((sum, name) => sum + FILES[name].byteLength, 0);
     // The background is asked for when it is painted.
     const came = async () => (await stats(viewer)).originBytes - before;
-    await waitFor(came, { until: (seen) => seen === bytes, seconds: 10, otherwise: "Not all came" });
+    await waitFor(came, { until: (seen) => seen === bytes, otherwise: "Not all came" });
     // A byte more where the origin was asked whether the file is as listed.
     for (const name of names)
       assert.equal(Math.round(stage.origin.log.copies(`/assets/${name}`) * 1000), 1000);
@@ -186,7 +186,7 @@ describe("a site's Service Worker", () => {
     assert.deepEqual([got.hash, got.isMade], [stage.hashes.get("video.bin"), true]);
     assert.equal(stage.originBytes(), 1, "one byte tells whether the file is as listed");
     const look = async () => (await stats({ page })).storeBytes;
-    await waitFor(look, { until: (seen) => seen >= 3_000_000, seconds: 10, otherwise: "It was not counted" });
+    await waitFor(look, { until: (seen) => seen >= 600_000, otherwise: "It was not counted" });
   });
 
   it("serves from the store before the page has an engine, and when the origin is down", async (t) => {
@@ -201,7 +201,7 @@ describe("a site's Service Worker", () => {
       const response = await fetch("/assets/video.bin");
       return [response.status, (await response.arrayBuffer()).byteLength];
     });
-    assert.deepEqual(got, [200, 3_000_000]);
+    assert.deepEqual(got, [200, 600_000]);
     stage.origin.faults.clear();
     await page.close();
     await viewer.page.goto(`${stage.origin.url}/worker.html`);

@@ -4,12 +4,12 @@ import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { cutSignaling, makeSignalingCuttable } from "../support/signaling.ts";
 
-const SIZES = { "of-both.bin": 2_000_000, "of-a.bin": 2_000_000 };
+const SIZES = { "of-both.bin": 300_000, "of-a.bin": 300_000 };
 
 describe("a viewer that the signaling server introduced to one other", () => {
   let stage: Stage;
   before(async () => {
-    stage = await openStage({ sizes: SIZES, latencyMs: 25, bytesPerSecond: 8_000_000 });
+    stage = await openStage({ sizes: SIZES });
   });
   after(() => stage.close());
 
@@ -18,6 +18,7 @@ describe("a viewer that the signaling server introduced to one other", () => {
     assertRight(stage, await fetchAll(a, Object.keys(SIZES)));
     const b = await stage.open();
     assertRight(stage, await fetchAll(b, ["of-both.bin"]));
+    await waitForStats(b, ({ peers }) => peers.length === 1);
     const [idOfA, idOfB] = [(await stats(a)).peer, (await stats(b)).peer];
 
     // The server no longer knows A, and lists only B.

@@ -3,9 +3,17 @@ import { after, before, describe, it } from "node:test";
 import { splitManifest } from "#sdk/cli/manifest-split.ts";
 import { formatManifest, formatResource, parseManifest } from "#sdk/content/manifest.ts";
 import { partPath } from "#sdk/content/manifest-parts.ts";
-import { openStage, type Stage } from "../../support/pages/stage.ts";
+import type { Stage } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
-import { controlled, get, servePage, serveWorker, svgImage, text, workerTag } from "./support/worker-page.ts";
+import {
+  controlled,
+  get,
+  openWorkerStage,
+  servePage,
+  svgImage,
+  text,
+  workerTag,
+} from "./support/worker-page.ts";
 
 const SIZES = { "a.bin": 600_000, "b.bin": 500_000, "unused.bin": 1000 };
 
@@ -14,7 +22,7 @@ describe("a site with a split manifest", () => {
   /** The URL of the part that lists each file. */
   const partOf = new Map<string, string>();
   before(async () => {
-    stage = await openStage({ sizes: SIZES, files: { "image.svg": svgImage(7) } });
+    stage = await openWorkerStage({ sizes: SIZES, files: { "image.svg": svgImage(7) } });
     const { files } = stage.origin;
     const { base, resources } = parseManifest(new TextDecoder().decode(files.get("/rivulet.json")));
     const parts = resources.flatMap((resource, at) =>
@@ -25,9 +33,8 @@ describe("a site with a split manifest", () => {
       }),
     );
     files.set("/rivulet.json", text(formatManifest({ base, resources: [], parts })));
-    await serveWorker(stage);
     const image = '<img data-rivulet="/assets/image.svg" alt="">';
-    servePage(stage, "/worker.html", workerTag(stage, 'data-patience-ms="20000"') + image);
+    servePage(stage, "/worker.html", workerTag(stage) + image);
   });
   after(() => stage.close());
 

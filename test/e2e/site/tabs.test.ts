@@ -1,23 +1,24 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
-import { casesOf, fullTest } from "../../support/full.ts";
-import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
-import { stats } from "../../support/pages/visit.ts";
+import { fullTest } from "../../support/full.ts";
+import type { Stage, Viewer } from "../../support/pages/stage.ts";
+import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { withTimeLimits } from "./support/time-limits.ts";
 import {
   controlled,
   expireManifest,
   get,
   openTab,
+  openWorkerStage,
   type PageWindow,
   roleOf,
   servePage,
-  serveWorker,
   workerTag,
 } from "./support/worker-page.ts";
 
-const VIDEO_BYTES = 6_000_000;
+const VIDEO_BYTES = 3_000_000;
 
 /** Waits until a number has stopped changing, and returns it. */
 async function settled(look: () => Promise<number>): Promise<number> {
@@ -35,8 +36,9 @@ describe("the tabs of one browser", () => {
   let stage: Stage;
   let viewer: Viewer;
   before(async () => {
-    stage = await openStage({ sizes: { "video.bin": VIDEO_BYTES, "a.bin": 400_000, "b.bin": 300_000 } });
-    await serveWorker(stage);
+    stage = await openWorkerStage({
+      sizes: { "video.bin": VIDEO_BYTES, "a.bin": 400_000, "b.bin": 300_000 },
+    });
     servePage(stage, "/alone.html", workerTag(stage).replace(/data-worker="[^"]*"/, ""));
   });
   after(() => stage.close());
@@ -56,7 +58,7 @@ describe("the tabs of one browser", () => {
     assert.equal((await stats(viewer)).originBytes, 300_000);
     const look = async () => (await stats({ page: second })).originBytes;
     const expected = (bytes: number) => bytes === 300_000;
-    await waitFor(look, { until: expected, seconds: 5, otherwise: "The follower was not told" });
+    await waitFor(look, { until: expected, otherwise: "The follower was not told" });
     await second.close();
   });
 
@@ -82,7 +84,7 @@ describe("the tabs of one browser", () => {
         if (path === "/worker.html") await controlled(second);
         assert.equal(await roleOf(second), "follower");
         stage.origin.log.reset();
-        stage.origin.pace.bytesPerSecond = 3_000_000;
+        stage.origin.pace.bytesPerSecond = VIDEO_BYTES / 2;
         const getting = second.evaluate(async (withWorker) => {
           const { current } = (window as unknown as PageWindow).Rivulet;
           const response = await (withWorker ? fetch : current.fetch.bind(current))("/assets/video.bin");
@@ -94,12 +96,13 @@ describe("the tabs of one browser", () => {
           stage.origin.log.requests("/assets/video.bin").filter(({ method }) => method === "GET");
         const sent = async () => stage.origin.log.bytes("/assets/video.bin");
         const half = (bytes: number) => bytes > VIDEO_BYTES / 2;
-        await waitFor(sent, { until: half, seconds: 20, otherwise: "The video did not come" });
+        await waitFor(sent, { until: half, otherwise: "The video did not come" });
         // From here on nothing comes, so that what the page was given is known when the leader is closed.
         let release: () => void = () => undefined;
         stage.origin.pace.held = new Promise<void>((resolve) => {
           release = resolve;
         });
+        await waitForStats(lone, ({ originBytes }) => originBytes > VIDEO_BYTES / 4);
         const given = await settled(async () => (await stats(lone)).originBytes);
         const askedByLeader = asked().length;
         await lone.page.close();
@@ -107,11 +110,10 @@ describe("the tabs of one browser", () => {
         release();
         assert.equal(await getting, stage.hashes.get("video.bin"));
         const look = () => roleOf(second);
-        await waitFor(look, { until: (role) => role === "leader", seconds: 5, otherwise: "Nobody led" });
+        await waitFor(look, { until: (role) => role === "leader", otherwise: "Nobody led" });
         const later = asked()
           .slice(askedByLeader)
           .map(({ range }) => Number(/^bytes=(\d+)-/.exec(range ?? "")?.[1] ?? 0));
-        assert.ok(given > VIDEO_BYTES / 4, `${given} bytes were given`);
         assert.ok(Math.min(...later) >= given, `after ${given} bytes, asked again from ${later}`);
         await lone.close();
       },
@@ -160,17 +162,17 @@ describe("the tabs of one browser", () => {
         request.send();
       });
       const look = async () => stage.origin.log.requests("/held").length;
-      await waitFor(look, { seconds: 5, otherwise: "It runs" });
+      await waitFor(look, { otherwise: "It runs" });
       return async () => {
         wake(undefined);
         await held;
       };
     },
   } as const;
-  for (const [which, sleep] of casesOf(Object.entries(SLEEPS)))
-    it(`are led by another than one ${which}, which follows when it wakes up`, async () => {
+  for (const [which, sleep] of Object.entries(SLEEPS))
+    fullTest(`are led by another than one ${which}, which follows when it wakes up`, async () => {
       const viewer = await stage.open("/alone.html");
-      const follower = await openTab(stage, viewer, "/alone.html");
+      const { page: follower } = await stage.open("/alone.html", withTimeLimits, viewer.context);
       await follower.evaluate(() => (window as unknown as PageWindow).Rivulet.current.ready);
       assert.deepEqual([await roleOf(viewer.page), await roleOf(follower)], ["leader", "follower"]);
       const wake = await sleep(viewer);
@@ -182,7 +184,6 @@ describe("the tabs of one browser", () => {
       const becomes = (page: Page, expected: string) =>
         waitFor(() => roleOf(page), {
           until: (role) => role === expected,
-          seconds: 15,
           otherwise: `Not ${expected}`,
         });
       await becomes(follower, "leader");

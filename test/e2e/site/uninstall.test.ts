@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { RETIRING_WORKER } from "#sdk/cli/prepare/retiring-worker.ts";
 import { fullTest } from "../../support/full.ts";
-import { openStage } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
-import { controlled, servePage, serveWorker, storedOnly, workerTag } from "./support/worker-page.ts";
+import { controlled, openWorkerStage, servePage, storedOnly, workerTag } from "./support/worker-page.ts";
 
 const HTML = { headers: { "Content-Type": "text/html" } };
 const OWN_WORKER = `importScripts("/rivulet-sw.js");
@@ -13,9 +12,8 @@ addEventListener("install", install);`;
 
 /** A visitor who has the Service Worker at `script`, and a stored file. */
 async function visit(t: TestContext, script: string) {
-  const stage = await openStage({ sizes: { "a.bin": 100_000 } });
+  const stage = await openWorkerStage({ sizes: { "a.bin": 100_000 } });
   t.after(() => stage.close());
-  await serveWorker(stage);
   servePage(stage, "/sw.js", OWN_WORKER);
   servePage(stage, "/worker.html", workerTag(stage).replace("/rivulet-sw.js", script));
   const { page } = await stage.open("/worker.html");
@@ -60,15 +58,18 @@ for (const [script, outcome, run] of [
   );
 }
 
-for (const [what, fault] of Object.entries({
-  404: { status: 404 },
-  503: { status: 503 },
-  "a maintenance page": HTML,
-}))
-  fullTest(`an outage with ${what} for every file removes nothing`, async (t) => {
-    const { stage, page, left } = await visit(t, "/rivulet-sw.js");
-    await page.goto(`${stage.origin.url}/blank.html`);
-    stage.origin.faults.set("*", fault);
-    await new Promise((resolve) => setTimeout(resolve, 12_000));
-    assert.deepEqual(await left(), { workers: 1, databases: 1 });
-  });
+// The Service Worker looks for the manifest 10 s after a page has opened without the script tag.
+fullTest("an outage for every file removes nothing", { concurrency: true }, async (t) => {
+  const outages = { 404: { status: 404 }, 503: { status: 503 }, "a maintenance page": HTML };
+  await Promise.all(
+    Object.entries(outages).map(([what, fault]) =>
+      t.test(`with ${what}`, async (t) => {
+        const { stage, page, left } = await visit(t, "/rivulet-sw.js");
+        await page.goto(`${stage.origin.url}/blank.html`);
+        stage.origin.faults.set("*", fault);
+        await new Promise((resolve) => setTimeout(resolve, 12_000));
+        assert.deepEqual(await left(), { workers: 1, databases: 1 });
+      }),
+    ),
+  );
+});

@@ -2,14 +2,15 @@ import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
 import { casesOf, fullTest } from "../../support/full.ts";
-import { openStage, type Stage } from "../../support/pages/stage.ts";
+import type { Stage } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { withTimeLimits } from "./support/time-limits.ts";
 import {
   controlled,
   get,
+  openWorkerStage,
   type PageWindow,
   servePage,
-  serveWorker,
   storedOnly,
   workerTag,
 } from "./support/worker-page.ts";
@@ -23,7 +24,6 @@ const BODY =
 async function shown(page: Page): Promise<string> {
   await page.waitForFunction(
     () => [...document.images].every((image) => image.naturalWidth === 3) && document.images.length === 2,
-    { timeout: 10_000 },
   );
   return (await get(page, "/assets/a.bin")).hash;
 }
@@ -32,9 +32,10 @@ describe("a page is as without Rivulet", () => {
   let stage: Stage;
   before(async () => {
     const files = { "front.svg": new TextEncoder().encode(IMAGE) };
-    stage = await openStage({ sizes: { "a.bin": 200_000 }, files });
-    await serveWorker(stage);
-    servePage(stage, "/shown.html", workerTag(stage) + BODY);
+    stage = await openWorkerStage({ sizes: { "a.bin": 200_000 }, files });
+    // Marked elements wait this long for what does not come.
+    servePage(stage, "/shown.html", workerTag(stage, 'data-patience-ms="1500"') + BODY);
+    servePage(stage, "/patient.html", workerTag(stage) + BODY);
   });
   after(() => stage.close());
 
@@ -63,7 +64,10 @@ describe("a page is as without Rivulet", () => {
   ];
   for (const [what, prepare] of casesOf(troubles)) {
     it(`when ${what}, on a first visit and on the next`, async () => {
-      const viewer = await stage.open("/shown.html", async (page) => void (await prepare(page)));
+      const viewer = await stage.open("/shown.html", async (page) => {
+        await withTimeLimits(page);
+        await prepare(page);
+      });
       for (const visit of ["first", "second"]) {
         assert.equal(await shown(viewer.page), stage.hashes.get("a.bin"), visit);
         await viewer.page.reload();
@@ -99,14 +103,14 @@ describe("a page is as without Rivulet", () => {
   fullTest(
     "when the manifest is gone for good: the worker then leaves everything to the network",
     async () => {
-      const viewer = await stage.open("/shown.html");
+      const viewer = await stage.open("/patient.html");
       await controlled(viewer.page);
       await storedOnly(viewer.page, "/assets/a.bin");
       const isMade = async () => (await get(viewer.page, "/assets/a.bin")).isMade;
       assert.equal(await isMade(), true);
       stage.origin.faults.set("/rivulet.json", { status: 404 });
       await viewer.page.reload();
-      await waitFor(isMade, { until: (is) => !is, seconds: 20, otherwise: "The worker still responds" });
+      await waitFor(isMade, { until: (is) => !is, otherwise: "The worker still responds" });
       stage.origin.faults.clear();
       await viewer.close();
     },
@@ -142,7 +146,7 @@ describe("a page is as without Rivulet", () => {
     await viewer.close();
   });
 
-  it("under a strict CSP, without a word on the console, and with peers and panel", async () => {
+  fullTest("under a strict CSP, without a word on the console, and with peers and panel", async () => {
     const policy =
       `default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; worker-src 'self'; ` +
       `connect-src 'self' ${stage.signalUrl}; base-uri 'none'; require-trusted-types-for 'script'`;

@@ -3,15 +3,14 @@ import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
-import { fullTest } from "../../support/full.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 
-const SIZES = { "video.bin": 6_000_000, "photo.bin": 300_000, "page.bin": 700 };
+const SIZES = { "video.bin": 1_000_000, "photo.bin": 300_000, "page.bin": 700 };
 const NAMES = Object.keys(SIZES);
-const TOTAL_BYTES = 6_300_700;
+const TOTAL_BYTES = 1_300_700;
 
-describe("a super peer on Node", { timeout: 180_000 }, () => {
+describe("a super peer on Node", () => {
   let stage: Stage;
   before(async () => {
     stage = await openStage({ sizes: SIZES });
@@ -46,11 +45,11 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
   it("gives a page everything when the site's files cannot be reached, and ends when it is told", async (context) => {
     const { folder, manifest } = site(context);
     const seeder = seed(context, folder, manifest);
-    await seeder.said(/Seeding 6\.30 MB of 6\.30 MB/);
+    await seeder.said(/Seeding 1\.30 MB of 1\.30 MB/);
     await seeder.said(/knows this peer/);
     await withoutOrigin(async () => {
       const viewer = await stage.open();
-      await waitForStats(viewer, ({ tracker }) => tracker === "up");
+      await waitForStats(viewer, ({ peers }) => peers.length === 1);
       assertRight(stage, await fetchAll(viewer, NAMES));
       const { peerBytes, originBytes } = await stats(viewer);
       assert.deepEqual([peerBytes, originBytes], [TOTAL_BYTES, 0]);
@@ -59,16 +58,16 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     const { status, stderr } = await seeder.stop("SIGTERM");
     assert.equal(status, 0, stderr);
     assert.match(stderr, /Connected: 1 viewer/);
-    assert.match(stderr, /Stopped: 6\.30 MB sent\./);
+    assert.match(stderr, /Stopped: 1\.30 MB sent\./);
   });
 
-  fullTest("takes the manifest from where the site serves it", async (context) => {
+  it("takes the manifest from where the site serves it", async (context) => {
     const seeder = seed(context, site(context).folder, `${stage.origin.url}/rivulet.json`);
-    await seeder.said(/Seeding 6\.30 MB of 6\.30 MB/);
+    await seeder.said(/Seeding 1\.30 MB of 1\.30 MB/);
     assert.equal((await seeder.stop("SIGTERM")).status, 0);
   });
 
-  fullTest("names the files that are not what the manifest says, and offers the others", async (context) => {
+  it("names the files that are not what the manifest says, and offers the others", async (context) => {
     const { folder, manifest } = site(context);
     rmSync(join(folder, "page.bin"));
     writeFileSync(join(folder, "photo.bin"), new Uint8Array(SIZES["photo.bin"]));
@@ -76,7 +75,7 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     await seeder.said(
       /2 file\(s\) differ from the manifest, or are missing: page\.bin, photo\.bin\.|photo\.bin, page\.bin\./,
     );
-    await seeder.said(/Seeding 6\.00 MB of 6\.30 MB/);
+    await seeder.said(/Seeding 1\.00 MB of 1\.30 MB/);
     const viewer = await stage.open();
     await waitForStats(viewer, ({ tracker }) => tracker === "up");
     assertRight(stage, await fetchAll(viewer, NAMES));
@@ -84,10 +83,10 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     assert.equal((await seeder.stop("SIGTERM")).status, 0);
   });
 
-  fullTest("sends nothing of a file that is changed while it runs", async (context) => {
+  it("sends nothing of a file that is changed while it runs", async (context) => {
     const { folder, manifest } = site(context);
     const seeder = seed(context, folder, manifest);
-    await seeder.said(/Seeding 6\.30 MB/);
+    await seeder.said(/Seeding 1\.30 MB/);
     writeFileSync(join(folder, "video.bin"), new Uint8Array(SIZES["video.bin"]));
     appendFileSync(join(folder, "video.bin"), "more");
     const viewer = await stage.open();
@@ -99,7 +98,7 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     assert.equal((await seeder.stop("SIGTERM")).status, 0);
   });
 
-  fullTest("serves the unchanged files to a page of a later deployment", async (context) => {
+  it("serves the unchanged files to a page of a later deployment", async (context) => {
     const { folder, manifest } = site(context);
     const seeder = seed(context, folder, manifest);
     await seeder.said(/knows this peer/);
@@ -108,7 +107,7 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     await waitForStats(viewer, ({ peers }) => peers.length === 1);
     assertRight(stage, await fetchAll(viewer, ["video.bin", "photo.bin"]));
     const { peerBytes, originBytes } = await stats(viewer);
-    assert.deepEqual([peerBytes, originBytes], [6_300_000, 0]);
+    assert.deepEqual([peerBytes, originBytes], [1_300_000, 0]);
     await viewer.close();
     await seeder.stop("SIGTERM");
   });

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { type Firefox, launchFirefox } from "../../support/firefox.ts";
-import { casesOf, fullTest, isFull } from "../../support/full.ts";
-import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
+import type { Stage, Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import {
   compressibleScript,
@@ -12,7 +11,7 @@ import {
   waitUntilStored,
   wave,
 } from "./support/seeding-page.ts";
-import { controlled, get, openTab, servePage, serveWorker, text } from "./support/worker-page.ts";
+import { controlled, get, openTab, openWorkerStage, servePage, text } from "./support/worker-page.ts";
 
 const PLAIN = [
   "fetch",
@@ -40,8 +39,9 @@ const FIRST_VISIT = `
 const ELEMENTS = `<audio src="/assets/short.wav" preload="auto"></audio><iframe src="/frame.html"></iframe>`;
 const SEEDED = [...PLAIN.slice(0, 6).map((name) => `${name}.bin`), ...SCRIPTS, "short.wav"];
 
-for (const browserName of casesOf(["Chromium", "Firefox"]))
+for (const browserName of ["Chromium", "Firefox"])
   describe(`what ${browserName} loads itself`, () => {
+    const hasExtras = browserName === "Chromium";
     let stage: Stage;
     let firefox: Firefox | undefined;
     let first: Viewer;
@@ -49,7 +49,7 @@ for (const browserName of casesOf(["Chromium", "Firefox"]))
     const requests = (name: string) => stage.origin.log.requests(`/assets/${name}`).length;
 
     before(async () => {
-      stage = await openStage({
+      stage = await openWorkerStage({
         sizes: Object.fromEntries(
           PLAIN.map((name, i) => [`${name}.bin`, name.includes("ranges") ? 200_000 : 90_000 + i]),
         ),
@@ -57,11 +57,10 @@ for (const browserName of casesOf(["Chromium", "Firefox"]))
           ...Object.fromEntries(SCRIPTS.map((name, i) => [name, compressibleScript(150_000, i)])),
           "app.wasm": compressibleScript(200_000, 9),
           "short.wav": wave(4, 10),
-          ...(isFull && { "large.js": compressibleScript(70 * 2 ** 20, 11), "long.wav": wave(80, 12) }),
+          ...(hasExtras && { "large.js": compressibleScript(20 * 2 ** 20, 11), "long.wav": wave(80, 12) }),
         },
         compress: true,
       });
-      await serveWorker(stage);
       servePage(stage, "/frame.html", `<!doctype html><script src="/assets/framed.js"></script>`);
       servePage(stage, "/first.html", seedingPage(stage, FIRST_VISIT, ELEMENTS));
       if (browserName === "Firefox") firefox = await launchFirefox({ "media.autoplay.default": 0 });
@@ -114,7 +113,7 @@ for (const browserName of casesOf(["Chromium", "Firefox"]))
       await Promise.all([next.close(), first.close()]);
     });
 
-    fullTest("is counted and never seeded if the page sent Authorization", async () => {
+    it("is counted and never seeded if the page sent Authorization", async () => {
       const script = `const headers = { authorization: "Bearer 1" };
         await Promise.all([get("paid.bin", { headers }), xhr("paid-xhr.bin", headers)]);
         await get("late.bin");`;
@@ -130,7 +129,7 @@ for (const browserName of casesOf(["Chromium", "Firefox"]))
       await close();
     });
 
-    if (!isFull) return;
+    if (!hasExtras) return;
 
     it("does not keep a later version of a file from coming from peers", async () => {
       servePage(stage, "/monday.html", seedingPage(stage, `await get("app.wasm")`));

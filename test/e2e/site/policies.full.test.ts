@@ -3,12 +3,11 @@ import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
 import type { RivuletStats } from "#sdk/client/stats/statistics.ts";
-import { fullTest } from "#test/support/full.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const SIZES = { "video.bin": 1_500_000, "page.css": 60_000 };
+const SIZES = { "video.bin": 300_000, "page.css": 60_000 };
 const NAMES = Object.keys(SIZES);
 
 /** What a page opened to others, and its connection, which the test changes. */
@@ -66,7 +65,7 @@ describe("pages whose owner has policies", () => {
   let stage: Stage;
   before(async () => {
     stage = await openStage({ sizes: SIZES });
-    const attributes = 'data-metered="no-peers" data-exclude="*.css" data-patience-ms="60000"';
+    const attributes = 'data-metered="no-peers" data-exclude="*.css"';
     const html = blankPage(stage.signalUrl, attributes);
     stage.origin.files.set("/policies.html", new TextEncoder().encode(html));
   });
@@ -87,7 +86,6 @@ describe("pages whose owner has policies", () => {
       },
       {
         until: ({ storeBytes }) => storeBytes === stage.totalBytes,
-        seconds: 10,
         otherwise: "Not from the store",
       },
     );
@@ -95,36 +93,35 @@ describe("pages whose owner has policies", () => {
     await viewer.close();
   });
 
-  fullTest(
-    "leave their peers and the signaling server when the network becomes metered, and come back after that",
-    async () => {
-      const a = await stage.open("/policies.html", watch);
-      assertRight(stage, await fetchAll(a, NAMES));
-      const b = await stage.open("/policies.html", watch);
-      assertRight(stage, await fetchAll(b, ["video.bin"]));
-      await waitForStats(b, ({ peerBytes, peers }) => peerBytes === SIZES["video.bin"] && peers.length === 1);
-      const atOnce = await meter(b, true);
-      await waitForStats(a, ({ peers }) => peers.length === 0);
-      for (const away of [atOnce, await stats(b)]) assert.deepEqual([away.tracker, away.peers], ["off", []]);
-      await a.close();
-      await meter(b, false);
-      await waitForStats(b, ({ tracker }) => tracker === "up");
-      stage.origin.log.reset();
-      const c = await stage.open("/policies.html", watch);
-      assertRight(stage, await fetchAll(c, NAMES));
-      const { peerBytes, resources } = await stats(c);
-      assert.equal(peerBytes, SIZES["video.bin"]);
-      assert.deepEqual(
-        resources.map(({ path }) => path.split("/").pop()),
-        ["video.bin"],
-      );
-      assert.equal(stage.origin.log.bytes("/assets/page.css"), SIZES["page.css"]);
-      assert.deepEqual((await opened(b))[0], 2);
-      await Promise.all([b.close(), c.close()]);
-    },
-  );
+  it("leave their peers and the signaling server when the network becomes metered, and come back after that", async () => {
+    const a = await stage.open("/policies.html", watch);
+    assertRight(stage, await fetchAll(a, NAMES));
+    const b = await stage.open("/policies.html", watch);
+    await waitForStats(b, ({ peers }) => peers.length === 1);
+    assertRight(stage, await fetchAll(b, ["video.bin"]));
+    await waitForStats(b, ({ peerBytes, peers }) => peerBytes === SIZES["video.bin"] && peers.length === 1);
+    const atOnce = await meter(b, true);
+    await waitForStats(a, ({ peers }) => peers.length === 0);
+    for (const away of [atOnce, await stats(b)]) assert.deepEqual([away.tracker, away.peers], ["off", []]);
+    await a.close();
+    await meter(b, false);
+    await waitForStats(b, ({ tracker }) => tracker === "up");
+    stage.origin.log.reset();
+    const c = await stage.open("/policies.html", watch);
+    await waitForStats(c, ({ peers }) => peers.length === 1);
+    assertRight(stage, await fetchAll(c, NAMES));
+    const { peerBytes, resources } = await stats(c);
+    assert.equal(peerBytes, SIZES["video.bin"]);
+    assert.deepEqual(
+      resources.map(({ path }) => path.split("/").pop()),
+      ["video.bin"],
+    );
+    assert.equal(stage.origin.log.bytes("/assets/page.css"), SIZES["page.css"]);
+    assert.deepEqual((await opened(b))[0], 2);
+    await Promise.all([b.close(), c.close()]);
+  });
 
-  fullTest("report no peers from the moment that they leave, with the engine in a worker", async () => {
+  it("report no peers from the moment that they leave, with the engine in a worker", async () => {
     const options = { signal: stage.signalUrl, manifest: "/rivulet.json", metered: "no-peers" };
     const given = JSON.stringify({ ...options, patienceMs: 60_000, engineWorker: "/sdk/rivulet-engine.js" });
     const html = `<!doctype html><script type="module">import { Rivulet } from "/sdk/index.js";

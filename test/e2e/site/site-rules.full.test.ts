@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { casesOf, fullTest } from "#test/support/full.ts";
-import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
+import type { Stage, Viewer } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { withTimeLimits } from "./support/time-limits.ts";
 import {
   controlled,
   get,
+  openWorkerStage,
   type PageWindow,
   servePage,
-  serveWorker,
   storedOnly,
   workerTag,
 } from "./support/worker-page.ts";
@@ -19,11 +19,11 @@ const IMAGE = '<img data-rivulet="/assets/image.svg" alt="">';
 /** Rivulet's messages on the page's console, as soon as there is one. */
 function complaints({ console }: Viewer): Promise<readonly string[]> {
   const look = async () => console.filter((line) => line.startsWith("[rivulet]"));
-  return waitFor(look, { until: ({ length }) => length > 0, seconds: 10, otherwise: "Nothing is said" });
+  return waitFor(look, { until: ({ length }) => length > 0, otherwise: "Nothing is said" });
 }
 
 async function seesImage({ page }: Viewer): Promise<void> {
-  await page.waitForFunction(() => document.images[0]?.naturalWidth === 3, { timeout: 10_000 });
+  await page.waitForFunction(() => document.images[0]?.naturalWidth === 3);
 }
 
 const readyOf = ({ page }: Viewer) =>
@@ -33,8 +33,7 @@ describe("on a site with rules of its own the script tag", () => {
   let stage: Stage;
   before(async () => {
     const image = new TextEncoder().encode(SVG);
-    stage = await openStage({ sizes: { "a.bin": 200_000 }, files: { "image.svg": image } });
-    await serveWorker(stage);
+    stage = await openWorkerStage({ sizes: { "a.bin": 200_000 }, files: { "image.svg": image } });
   });
   after(() => stage.close());
 
@@ -61,7 +60,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
       await viewer.close();
     });
 
-  fullTest("counts once where it is there twice, and says so", async () => {
+  it("counts once where it is there twice, and says so", async () => {
     const viewer = await openPage(workerTag(stage) + workerTag(stage, 'data-store="memory"') + IMAGE);
     await seesImage(viewer);
     assert.match(
@@ -102,9 +101,9 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     await viewer.close();
   });
 
-  fullTest("lets a worker become active that the site registers after Rivulet's", async () => {
+  it("lets a worker become active that the site registers after Rivulet's", async () => {
     servePage(stage, "/later-sw.js", "onfetch = () => undefined;");
-    const viewer = await openPage(workerTag(stage));
+    const viewer = await stage.open("/worker.html", withTimeLimits);
     assert.equal(await controlled(viewer.page), true);
     await viewer.page.reload();
     await readyOf(viewer);
@@ -119,7 +118,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     await viewer.close();
   });
 
-  fullTest("says where a worker belongs whose folder has no pages", async () => {
+  it("says where a worker belongs whose folder has no pages", async () => {
     const script = stage.origin.files.get("/rivulet-sw.js") ?? assert.fail();
     stage.origin.files.set("/js/rivulet-sw.js", script);
     const viewer = await openPage(workerTag(stage).replace("/rivulet-sw.js", "/js/rivulet-sw.js") + IMAGE);
@@ -129,12 +128,12 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     await viewer.close();
   });
 
-  fullTest("throws nothing in a frame without an origin, and says one thing", async () => {
+  it("throws nothing in a frame without an origin, and says one thing", async () => {
     servePage(stage, "/lesson.html", workerTag(stage) + IMAGE);
     const viewer = await openPage('<iframe sandbox="allow-scripts" src="/lesson.html"></iframe>');
     assert.equal((await complaints(viewer)).length, 1);
     const frame = viewer.page.frames()[1] ?? assert.fail();
-    await frame.waitForFunction(() => document.images[0]?.naturalWidth === 3, { timeout: 10_000 });
+    await frame.waitForFunction(() => document.images[0]?.naturalWidth === 3);
     assert.deepEqual(
       viewer.console.filter((line) => /^(Uncaught|\w*Error)/.test(line)),
       [],
@@ -142,15 +141,14 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     await viewer.close();
   });
 
-  // On a busy machine a page may need longer than it waits by default for the worker to answer.
   const strict = (policy: string) =>
-    `<meta http-equiv="Content-Security-Policy" content="${policy}">${workerTag(stage, 'nonce="abc" data-patience-ms="10000"')}`;
+    `<meta http-equiv="Content-Security-Policy" content="${policy}">${workerTag(stage, 'nonce="abc"')}`;
 
-  for (const policy of casesOf([
+  for (const policy of [
     "script-src 'nonce-abc' 'strict-dynamic'",
     "script-src 'nonce-abc'; worker-src 'self'",
     "require-trusted-types-for 'script'; trusted-types rivulet",
-  ]))
+  ])
     it(`works under ${policy}, without a word on the console`, async () => {
       const viewer = await openPage(strict(policy));
       assert.equal(await controlled(viewer.page), true);
@@ -160,11 +158,11 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
       await viewer.close();
     });
 
-  for (const [policy, directive] of casesOf([
+  for (const [policy, directive] of [
     ["script-src 'nonce-abc'", "allow it in worker-src"],
     ["worker-src 'none'", "allow it in worker-src"],
     ["require-trusted-types-for 'script'; trusted-types others", "add rivulet to trusted-types"],
-  ] as const))
+  ] as const)
     it(`under ${policy} says which directive is missing, and does without the worker`, async () => {
       const viewer = await openPage(strict(policy) + IMAGE);
       await seesImage(viewer);
@@ -188,7 +186,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     await viewer.close();
   });
 
-  fullTest("serves from a folder that the site's server lets it leave", async () => {
+  it("serves from a folder that the site's server lets it leave", async () => {
     stage.origin.files.set("/js/rivulet-sw.js", stage.origin.files.get("/rivulet-sw.js") ?? assert.fail());
     stage.origin.faults.set("/js/rivulet-sw.js", { headers: { "service-worker-allowed": "/" } });
     const viewer = await openPage(workerTag(stage).replace("/rivulet-sw.js", "/js/rivulet-sw.js"));

@@ -4,16 +4,15 @@ import { after, before, describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
 import type { Page } from "puppeteer-core";
 import { type Firefox, launchFirefox } from "../../support/firefox.ts";
-import { casesOf, fullTest, isFull } from "../../support/full.ts";
-import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
+import type { Stage, Viewer } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
   controlled,
   get,
+  openWorkerStage,
   type PageWindow,
   servePage,
-  serveWorker,
   storedOnly,
   svgImage,
   text,
@@ -180,8 +179,7 @@ describe("what was reported of comparable projects", () => {
   let firefox: Firefox | undefined;
   before(async () => {
     const video = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
-    stage = await openStage({ sizes: { "a.bin": 300_000 }, files: { ...FILES, "video.mp4": video } });
-    await serveWorker(stage);
+    stage = await openWorkerStage({ sizes: { "a.bin": 300_000 }, files: { ...FILES, "video.mp4": video } });
     host = await stage.open("/worker.html");
     await host.page.evaluate(async (names) => {
       const { current } = (window as unknown as PageWindow).Rivulet;
@@ -189,7 +187,7 @@ describe("what was reported of comparable projects", () => {
     }, Array.from(stage.hashes.keys()));
     guest = await stage.open("/worker.html");
     await meets(guest.page);
-    if (isFull) firefox = await launchFirefox();
+    firefox = await launchFirefox();
   });
   after(async () => {
     await firefox?.close();
@@ -200,7 +198,7 @@ describe("what was reported of comparable projects", () => {
   async function meets(page: Page): Promise<void> {
     assert.equal(await controlled(page), true);
     const look = async () => (await stats({ page })).peers.length;
-    await waitFor(look, { until: (seen) => seen > 0, seconds: 20, otherwise: "Nobody connected" });
+    await waitFor(look, { until: (seen) => seen > 0, otherwise: "Nobody connected" });
   }
 
   for (const [what, run, as] of SITUATIONS)
@@ -208,7 +206,7 @@ describe("what was reported of comparable projects", () => {
       assert.deepEqual(await guest.page.evaluate(run), as);
     });
 
-  fullTest("all of that is so in Firefox", async () => {
+  it("all of that is so in Firefox", async () => {
     const viewer = await stage.open("/worker.html", undefined, firefox?.browser);
     await meets(viewer.page);
     for (const [what, run, as] of SITUATIONS) assert.deepEqual(await viewer.page.evaluate(run), as, what);
@@ -252,7 +250,7 @@ describe("what was reported of comparable projects", () => {
     });
     after(() => stage.origin.faults.clear());
 
-    for (const name of casesOf(["Chromium", "Firefox"]))
+    for (const name of ["Chromium", "Firefox"])
       it(`${name} has no worker, images are shown and files that are gone are not, and the console says why`, async () => {
         const browser = name === "Firefox" ? firefox?.browser : undefined;
         const viewer = await stage.open("/shown.html", undefined, browser);
@@ -270,7 +268,7 @@ describe("what was reported of comparable projects", () => {
         stage.origin.faults.delete("/assets/gone.svg");
       });
 
-    fullTest("a site's own worker with Rivulet's within leaves everything to the browser", async () => {
+    it("a site's own worker with Rivulet's within leaves everything to the browser", async () => {
       servePage(stage, "/own-sw.js", `importScripts("/rivulet-sw.js"); oninstall = () => skipWaiting();`);
       const policy = "script-src 'self'; connect-src 'none'";
       stage.origin.faults.set("/own-sw.js", { headers: { "Content-Security-Policy": policy } });

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
-import { openStage } from "../../support/pages/stage.ts";
 import { fetchAll, waitForStats } from "../../support/pages/visit.ts";
-import { controlled, get, servePage, serveWorker, text, workerTag } from "../site/support/worker-page.ts";
+import { controlled, get, openWorkerStage, servePage, text, workerTag } from "../site/support/worker-page.ts";
 
 const SIZES = {
   "model.glb": 300 * KIB,
@@ -23,10 +22,9 @@ const TEXTS = {
 
 test("the files of a linked page come from a peer before the click, and from the store after it", async (t) => {
   const files = Object.fromEntries(Object.entries(TEXTS).map(([name, body]) => [name, text(body)]));
-  const stage = await openStage({ sizes: SIZES, files });
+  const stage = await openWorkerStage({ sizes: SIZES, files });
   t.after(() => stage.close());
   const { log } = stage.origin;
-  await serveWorker(stage);
   const next = text(`${workerTag(stage)}<script type="module" src="app.js"></script>`);
   await stage.deploy("next.html", next);
   const links = `<a href="/assets/next.html#top">next</a> <a href="/assets/private.glb">download</a>

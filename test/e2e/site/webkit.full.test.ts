@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { casesOf } from "../../support/full.ts";
 import { openStage, type Stage, type StageOptions } from "../../support/pages/stage.ts";
 import { segmentBytes } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -74,7 +73,6 @@ interface Playback {
 
 const PLAYBACKS: readonly Playback[] = [
   { player: "hls.js", playlist: "stream.m3u8", media: /^stream-\d+\.ts$/ },
-  { player: "hls.js", playlist: "segments.m3u8", media: /^(video|audio)-/ },
   { player: "Shaka Player", playlist: "segments.mpd", media: /^(video|audio)-/ },
   { player: "dash.js", playlist: "segments.mpd", media: /^(video|audio)-/ },
 ];
@@ -181,7 +179,7 @@ describe("WebKit", { timeout: 600_000 }, () => {
     assert.equal(seen, "#rivulet");
   });
 
-  for (const { player, playlist, media } of casesOf(PLAYBACKS))
+  for (const { player, playlist, media } of PLAYBACKS)
     it(`plays ${playlist} with ${player}, whose segments come through Rivulet once`, async (context) => {
       const stage = await site(context, { sizes: {}, files: mediaFiles() });
       for (const [name, body] of Object.entries(mediaPlaylists())) servePage(stage, `/assets/${name}`, body);

@@ -7,14 +7,13 @@ import type { Sharing } from "#sdk/client/policy/sharing.ts";
 import type { SitePolicy } from "#sdk/protocol/signaling/policy.ts";
 import { type Files, fixture } from "../../released/fixture.ts";
 import { plant } from "../../support/cli/run-cli.ts";
-import { fullTest } from "../../support/full.ts";
 import { blankPage, openStage, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { startSuperPeer } from "../../support/super-peer.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { cutSignaling, makeSignalingCuttable } from "../support/signaling.ts";
 
-const SIZE = 400_000;
+const SIZE = 100_000;
 /** A request that waited for peers would outlast the test. */
 const PATIENT = 'data-patience-ms="600000" data-min-bytes-per-second="1"';
 
@@ -98,7 +97,7 @@ test("open pages leave their peers when the site is switched off, and share agai
   assert.equal((await seen(bob)).sockets, 1);
 });
 
-fullTest("saving the policy file is enough, and other tabs of a visitor know the group", async (t) => {
+test("saving the policy file is enough, and other tabs of a visitor know the group", async (t) => {
   const { visit, save, stage } = await openSite(t);
   const ann = await visit([]);
   const follower = { page: await ann.context.newPage() };
@@ -112,35 +111,32 @@ fullTest("saving the policy file is enough, and other tabs of a visitor know the
   );
 });
 
-fullTest(
-  "only visitors in the share connect, on every page, and a larger share adds the others",
-  async (t) => {
-    const { visit, set, fromPeers } = await openSite(t, { sharePercent: 50 });
-    await visit(["a.bin", "b.bin"], undefined, withLot(100));
-    const [inside, outside] = [
-      await visit([], undefined, withLot(499)),
-      await visit([], undefined, withLot(500)),
-    ];
-    assert.deepEqual([await fromPeers(inside, "a.bin"), await fromPeers(outside, "a.bin")], [SIZE, 0]);
-    const { connections, sent } = await seen(outside);
-    assert.deepEqual([connections, sent.includes("announce")], [0, false]);
-    await set({ sharePercent: 51 });
-    await hasPeers(outside, 2);
-    assert.equal(await fromPeers(outside, "b.bin"), SIZE);
+test("only visitors in the share connect, on every page, and a larger share adds the others", async (t) => {
+  const { visit, set, fromPeers } = await openSite(t, { sharePercent: 50 });
+  await visit(["a.bin", "b.bin"], undefined, withLot(100));
+  const [inside, outside] = [
+    await visit([], undefined, withLot(499)),
+    await visit([], undefined, withLot(500)),
+  ];
+  assert.deepEqual([await fromPeers(inside, "a.bin"), await fromPeers(outside, "a.bin")], [SIZE, 0]);
+  const { connections, sent } = await seen(outside);
+  assert.deepEqual([connections, sent.includes("announce")], [0, false]);
+  await set({ sharePercent: 51 });
+  await hasPeers(outside, 2);
+  assert.equal(await fromPeers(outside, "b.bin"), SIZE);
 
-    const newcomer = await visit([]);
-    const lotOf = () => newcomer.page.evaluate(`localStorage.getItem("rivulet: rollout lot")`);
-    const [lot, { group }] = [await lotOf(), await stats(newcomer)];
-    assert.equal(group, Number(lot ?? assert.fail()) < 510 ? "peers" : "off");
-    await newcomer.page.reload();
-    await isIn(newcomer, group);
-    assert.equal(await lotOf(), lot);
-    await newcomer.page.evaluate("Rivulet.forget()");
-    assert.deepEqual(await stored(newcomer), []);
-  },
-);
+  const newcomer = await visit([]);
+  const lotOf = () => newcomer.page.evaluate(`localStorage.getItem("rivulet: rollout lot")`);
+  const [lot, { group }] = [await lotOf(), await stats(newcomer)];
+  assert.equal(group, Number(lot ?? assert.fail()) < 510 ? "peers" : "off");
+  await newcomer.page.reload();
+  await isIn(newcomer, group);
+  assert.equal(await lotOf(), lot);
+  await newcomer.page.evaluate("Rivulet.forget()");
+  assert.deepEqual(await stored(newcomer), []);
+});
 
-fullTest("with uploads off, pages wait for no other page, and still load from a seeder", async (t) => {
+test("with uploads off, pages wait for no other page, and still load from a seeder", async (t) => {
   const { visit, set, fromPeers, stage } = await openSite(t);
   await startSuperPeer(t, stage, { without: ["a.bin"], args: ["--signal", stage.signalUrl] });
   await waitFor(() => stage.server?.stats().members);
@@ -156,28 +152,25 @@ fullTest("with uploads off, pages wait for no other page, and still load from a 
   for (const viewer of [ann, bob]) assert.equal((await stats(viewer)).uploadedBytes, 0);
 });
 
-fullTest(
-  "a small audience shows no address, also with a super peer, and disconnects when it shrinks",
-  async (t) => {
-    const { visit, publish, fromPeers, stage } = await openSite(t, { minViewers: 3 });
-    const { address } = await startSuperPeer(t, stage, { without: ["a.bin", "b.bin"] });
-    publish("/page.html", `data-super-peers="${address}"`);
-    const [ann, bob] = [await visit(["a.bin", "b.bin"]), await visit([])];
-    await knowsOf(bob, 2);
-    assert.equal(await fromPeers(bob, "a.bin"), 0);
-    assert.equal((await stats(bob)).originReasons?.["site-policy"], SIZE);
-    for (const viewer of [ann, bob]) assert.equal((await seen(viewer)).connections, 0);
-    const third = await visit([]);
-    assert.equal(await fromPeers(third, "b.bin"), SIZE);
-    await third.close();
-    for (const viewer of [ann, bob]) {
-      await waitFor(async () => !(await sharing(viewer)).downloads, { seconds: 40 });
-      await hasPeers(viewer, 0);
-    }
-  },
-);
+test("a small audience shows no address, also with a super peer, and disconnects when it shrinks", async (t) => {
+  const { visit, publish, fromPeers, stage } = await openSite(t, { minViewers: 3 });
+  const { address } = await startSuperPeer(t, stage, { without: ["a.bin", "b.bin"] });
+  publish("/page.html", `data-super-peers="${address}"`);
+  const [ann, bob] = [await visit(["a.bin", "b.bin"]), await visit([])];
+  await knowsOf(bob, 2);
+  assert.equal(await fromPeers(bob, "a.bin"), 0);
+  assert.equal((await stats(bob)).originReasons?.["site-policy"], SIZE);
+  for (const viewer of [ann, bob]) assert.equal((await seen(viewer)).connections, 0);
+  const third = await visit([]);
+  assert.equal(await fromPeers(third, "b.bin"), SIZE);
+  await third.close();
+  for (const viewer of [ann, bob]) {
+    await waitFor(async () => !(await sharing(viewer)).downloads, { seconds: 40 });
+    await hasPeers(viewer, 0);
+  }
+});
 
-fullTest("a dry run makes no peer connection, also with a super peer, and bounds the saving", async (t) => {
+test("a dry run makes no peer connection, also with a super peer, and bounds the saving", async (t) => {
   const { visit, publish, fromPeers, stage } = await openSite(t, { mode: "dry-run" });
   publish("/page.html", `data-super-peers="${(await startSuperPeer(t, stage)).address}"`);
   const ann = await visit([]);
@@ -194,7 +187,7 @@ fullTest("a dry run makes no peer connection, also with a super peer, and bounds
   }
 });
 
-fullTest("a control visit meets nobody, and leaves the next visit as it found it", async (t) => {
+test("a control visit meets nobody, and leaves the next visit as it found it", async (t) => {
   const { visit, set, fromPeers } = await openSite(t, { controlPercent: 100 });
   const [ann, bob] = [await visit(["a.bin", "b.bin"]), await visit(["a.bin"])];
   const { group, originReasons } = await stats(bob);
@@ -211,24 +204,21 @@ fullTest("a control visit meets nobody, and leaves the next visit as it found it
   assert.equal(await fromPeers(bob, "b.bin"), SIZE);
 });
 
-fullTest(
-  "pages that met through a neighbour disconnect too, and one without a server is left alone",
-  async (t) => {
-    const { visit, set, fromPeers } = await openSite(t);
-    const ann = await visit(["a.bin"], undefined, makeSignalingCuttable);
-    const bob = await visit([]);
-    await hasPeers(bob, 1);
-    await cutSignaling(ann);
-    await waitForStats(ann, ({ tracker }) => tracker !== "up");
-    const eve = await visit([]);
-    await hasPeers(eve, 2);
-    await set({ mode: "off" });
-    for (const viewer of [ann, bob, eve]) await hasPeers(viewer, 0);
-    assert.equal(await fromPeers(eve, "a.bin"), 0);
-  },
-);
+test("pages that met through a neighbour disconnect too, and one without a server is left alone", async (t) => {
+  const { visit, set, fromPeers } = await openSite(t);
+  const ann = await visit(["a.bin"], undefined, makeSignalingCuttable);
+  const bob = await visit([]);
+  await hasPeers(bob, 1);
+  await cutSignaling(ann);
+  await waitForStats(ann, ({ tracker }) => tracker !== "up");
+  const eve = await visit([]);
+  await hasPeers(eve, 2);
+  await set({ mode: "off" });
+  for (const viewer of [ann, bob, eve]) await hasPeers(viewer, 0);
+  assert.equal(await fromPeers(eve, "a.bin"), 0);
+});
 
-fullTest("no policy connects a visitor who has refused", async (t) => {
+test("no policy connects a visitor who has refused", async (t) => {
   const { visit, set, publish, stage, fromPeers } = await openSite(t, { sharePercent: 99 });
   publish("/consent.html", 'data-consent="required"');
   const undecided = await stage.open("/consent.html");
@@ -246,7 +236,7 @@ fullTest("no policy connects a visitor who has refused", async (t) => {
   }
 });
 
-fullTest("released pages are no longer introduced, and see no problem", async (t) => {
+test("released pages are no longer introduced, and see no problem", async (t) => {
   const { visit, set, publish, stage, fromPeers } = await openSite(t);
   for (const [name, bytes] of Object.entries(fixture<Files>("scripts")))
     stage.origin.files.set(`/released/${name}`, bytes);
