@@ -224,7 +224,7 @@ describe("a site's Service Worker", () => {
     await other.close();
   });
 
-  it("serves marked elements by their own URLs on a first visit", async () => {
+  fullTest("serves marked elements by their own URLs on a first visit", async () => {
     const body = `<img data-rivulet="/assets/front.svg" data-rivulet-srcset="/assets/wide.svg 1x" alt="">`;
     servePage(stage, "/marked.html", `${workerTag(stage, 'data-patience-ms="60000"')}${body}`);
     const first = await stage.open("/marked.html");
@@ -270,7 +270,7 @@ describe("a site's Service Worker", () => {
     },
   );
 
-  it("plays a video that the page requests before its engine runs, and seeks in it", async () => {
+  fullTest("plays a video that the page requests before its engine runs, and seeks in it", async () => {
     servePage(
       stage,
       "/video.html",
