@@ -85,7 +85,7 @@ export function get(page: Page, url: string, init: RequestInit = {}): Promise<Go
       const timing = new Promise<PerformanceResourceTiming>((resolve) =>
         new PerformanceObserver((list, observer) => {
           const entries = list.getEntriesByName(href) as PerformanceResourceTiming[];
-          const own = entries.findLast(({ initiatorType }) => initiatorType === "fetch");
+          const own = entries.filter(({ initiatorType }) => initiatorType === "fetch").at(-1);
           if (!own) return;
           observer.disconnect();
           resolve(own);
