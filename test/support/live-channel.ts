@@ -45,9 +45,14 @@ export class LiveChannel {
 
   /** Publishes a whole window, then a segment at a time until there are no more. */
   async start(): Promise<void> {
-    for (let i = 0; i < this.#options.windowSegments; i++) await this.#publish();
-    await this.#writePlaylist();
+    await this.add(this.#options.windowSegments);
     this.#schedule(performance.now() + this.segmentMs);
+  }
+
+  /** Publishes this many segments now, in one playlist. A channel that was not started goes on only by this. */
+  async add(count: number): Promise<void> {
+    for (let i = 0; i < count; i++) await this.#publish();
+    await this.#writePlaylist();
   }
 
   /** Resolves when nothing is written any more. */

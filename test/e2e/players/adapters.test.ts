@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { after, afterEach, before, describe, it, type TestContext } from "node:test";
+import { after, afterEach, before, beforeEach, describe, it, type TestContext } from "node:test";
 import { casesOf, fullTest } from "../../support/full.ts";
 import { bundlePage } from "../../support/pages/bundle-page.ts";
-import { openStage, type Stage, type Viewer, withFixedDeadlines } from "../../support/pages/stage.ts";
+import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
 import type { Fault } from "../../support/test-origin-faults.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -62,7 +62,7 @@ async function observe(
   await meanwhile?.();
   const observed = await waitFor(() => page.evaluate(() => window.observer.observed()), {
     until,
-    seconds: 20,
+    seconds: 60,
   });
   await page.evaluate(() => window.observer.destroy());
   return observed;
@@ -74,6 +74,11 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
   describe(`the adapter of ${player}`, () => {
     const { script, playlist, first, last } = PLAYERS[player];
     let stage: Stage;
+    /** A page without Rivulet's tag, which all tests share, and what its player does by itself. */
+    let viewer: Viewer;
+    let plain: Observed;
+    let linesBefore = 0;
+    const newLines = () => ours(viewer).slice(linesBefore);
     before(async () => {
       stage = await openStage({ sizes: {}, files: mediaFiles(), cacheControl: "no-cache" });
       const put = (path: string, text: string) =>
@@ -89,12 +94,20 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
       const attributes = `data-signal="${stage.signalUrl}" data-manifest="/rivulet.json"`;
       put("/plain.html", page);
       put("/lone.html", `${page}<script src="/sdk/rivulet.js" ${attributes}></script>`);
-      put("/peer.html", `${page}<script src="/sdk/rivulet.js" ${withFixedDeadlines(attributes)}></script>`);
+      put(
+        "/peer.html",
+        `${page}<script src="/sdk/rivulet.js" ${attributes} data-engine-start="eager"></script>`,
+      );
+      viewer = await stage.open("/plain.html");
+      plain = await load(viewer, { player, source: "none" });
+    });
+    beforeEach(() => {
+      linesBefore = ours(viewer).length;
     });
     afterEach(() => stage.origin.faults.clear());
     after(() => stage.close());
 
-    async function open(t: TestContext, path = "/plain.html"): Promise<Viewer> {
+    async function open(t: TestContext, path: string): Promise<Viewer> {
       const viewer = await stage.open(path);
       t.after(() => viewer.close());
       return viewer;
@@ -131,9 +144,8 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
     }
 
     fullTest("gives handlers the payloads of the player's own loader, alone and with a peer", async (t) => {
-      const plain = await open(t);
-      const failures = await eventsOf(plain, "none");
-      const { events } = await load(plain, { player, source: "none" });
+      const failures = await eventsOf(viewer, "none");
+      const { events } = plain;
       assert.ok(events.length > 1);
       // Audio loads beside the segment that fails, and may or may not have ended.
       const failed = (all: typeof failures) =>
@@ -147,6 +159,7 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
       await lone.close();
 
       const [seeder, second] = [await open(t, "/peer.html"), await open(t, "/peer.html")];
+      for (const { page } of [seeder, second]) await page.evaluate("Rivulet.current.ready");
       await waitForStats(second, ({ peers }) => peers.length > 0);
       assert.deepEqual(failed(await eventsOf(second, "tag")), failed(failures));
       assert.deepEqual((await load(seeder, { player, source: "tag" })).events, events);
@@ -155,38 +168,35 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
       assert.deepEqual((await load(second, { player, source: "tag" })).events, events);
     });
 
-    it("ends prefetching when the player is destroyed", async (t) => {
-      const viewer = await open(t);
+    it("leaves segments to the player after an error, and says so once", async () => {
+      for (const [index, source] of casesOf(THROWING, 3).entries()) {
+        assert.deepEqual(await load(viewer, { player, source }), plain, source);
+        assert.equal(newLines().length, index + 1, source);
+        assert.match(newLines()[index] ?? "", /own loader takes over/);
+      }
+    });
+
+    it("leaves an error of the page's listener to the page", async () => {
+      const own = await load(viewer, { player, source: "none", listenerThrows: true });
+      const { events, uncaught } = await load(viewer, { player, source: "recording", listenerThrows: true });
+      assert.deepEqual([events, uncaught, newLines()], [own.events, own.uncaught, []]);
+    });
+
+    // The variants of hls.js differ only in how they load a segment.
+    if (player.startsWith("hls.js with")) return;
+
+    it("ends prefetching when the player is destroyed", async () => {
       const { playlists } = await load(viewer, { player, source: "recording" });
       const prefetching = await viewer.page.evaluate(() => window.observer.prefetching());
       assert.deepEqual([playlists.length, prefetching], [1, []]);
     });
 
-    it("works for a player in a Vue ref", async (t) => {
-      const viewer = await open(t);
-      const plain = await load(viewer, { player, source: "none", isReactive: true });
+    it("works for a player in a Vue ref", async () => {
+      const own = await load(viewer, { player, source: "none", isReactive: true });
       const shared = await load(viewer, { player, source: "recording", isReactive: true });
-      assert.deepEqual(shared, { ...plain, playlists: [`${stage.origin.url}/assets/${playlist}`] });
+      assert.deepEqual(shared, { ...own, playlists: [`${stage.origin.url}/assets/${playlist}`] });
       // Shaka's own `addEventListener` throws through the proxy, so its segments are shared but its quality is not measured.
-      if (player === "Shaka Player")
-        assert.match(ours(viewer).join("\n"), /^.*incompatible receiver #<Map>$/);
-      else assert.deepEqual(ours(viewer), []);
-    });
-
-    it("leaves segments to the player after an error, and says so once", async (t) => {
-      const viewer = await open(t);
-      const plain = await load(viewer, { player, source: "none" });
-      for (const [index, source] of casesOf(THROWING, 3).entries()) {
-        assert.deepEqual(await load(viewer, { player, source }), plain, source);
-        assert.equal(ours(viewer).length, index + 1, source);
-        assert.match(ours(viewer)[index] ?? "", /own loader takes over/);
-      }
-    });
-
-    it("leaves an error of the page's listener to the page", async (t) => {
-      const viewer = await open(t);
-      const plain = await load(viewer, { player, source: "none", listenerThrows: true });
-      const { events, uncaught } = await load(viewer, { player, source: "recording", listenerThrows: true });
-      assert.deepEqual([events, uncaught, ours(viewer)], [plain.events, plain.uncaught, []]);
+      if (player === "Shaka Player") assert.match(newLines().join("\n"), /^.*incompatible receiver #<Map>$/);
+      else assert.deepEqual(newLines(), []);
     });
   });

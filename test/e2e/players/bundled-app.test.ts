@@ -13,11 +13,14 @@ import {
 } from "./support/app-stage.ts";
 import { exampleOf, watch } from "./support/cdn-stage.ts";
 
+/** The scripts of the app without Rivulet are the same for each test. */
+let plain: number | undefined;
+
 async function assertLight(t: TestContext, code: string): Promise<void> {
   const stage = await openAppStage(t);
   const build = async (main: string) => stage.serve(await buildWithVite(t, { "main.js": stage.local(main) }));
-  const [plain, url] = await Promise.all([build(PLAIN_APP), build(code)]);
-  await assertLightApp(t, stage, url, await plainBytes(stage, plain));
+  plain ??= await plainBytes(stage, await build(PLAIN_APP));
+  await assertLightApp(t, stage, await build(code), plain);
 }
 
 test("the guide's app, built by Vite, loads its engine only for a peer, and runs it in a worker", (t) =>

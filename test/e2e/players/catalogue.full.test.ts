@@ -6,8 +6,9 @@ import type { Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import { waitFor } from "../../support/wait-for.ts";
-import { complaints, openCdnStage, watch } from "./support/cdn-stage.ts";
-import { LONG_SECONDS, longFiles, longPlaylists } from "./support/long-video.ts";
+import { complaints, openCdnStage, watch, withoutEnding } from "./support/cdn-stage.ts";
+import { endingBytes, longFiles, longPlaylists } from "./support/long-video.ts";
+import { untilReceived } from "./support/peer-bytes.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 const [TAGS = ""] = /(<script src=.*\n)+/.exec(readFileSync(new URL("docs/video.md", ROOT), "utf8")) ?? [];
@@ -22,7 +23,8 @@ async function openCatalogue(t: TestContext) {
     "/hls.min.js",
     readFileSync(fileURLToPath(new URL("node_modules/hls.js/dist/hls.min.js", ROOT))),
   );
-  const server = await runningServer(t, { origins: [cdn.url], manifestAllowPrivate: true });
+  // Without a mapping, the service pauses a title after five late downloads, which a busy machine brings about.
+  const server = await runningServer(t, { originMap: [`${cdn.url}/titles/=${cdn.url}/titles/`] });
   const media = Object.entries(longFiles());
   const playlists = Object.entries(longPlaylists()).map(([name, text]) => [name, Buffer.from(text)] as const);
   for (let title = 0; title < TITLES; title++)
@@ -34,6 +36,7 @@ async function openCatalogue(t: TestContext) {
     return page.evaluate(`hls.loadSource("${cdn.url}/titles/${title}/master.m3u8")`);
   };
   return {
+    cdn,
     play,
     titleBytes: media.reduce((sum, [, bytes]) => sum + bytes.byteLength, 0),
     /** The requests of the manifest service. */
@@ -48,7 +51,7 @@ async function openCatalogue(t: TestContext) {
 }
 
 test("one tag serves a catalogue, and the service hashes only the title that two viewers watch", async (t) => {
-  const { open, play, fetched, titleBytes } = await openCatalogue(t);
+  const { cdn, open, play, fetched, titleBytes } = await openCatalogue(t);
   // A late engine hashes its held segments only when the second viewer comes, who outruns that on loopback.
   const first = await open('data-engine-start="eager"');
   await play(first, 742);
@@ -63,13 +66,11 @@ test("one tag serves a catalogue, and the service hashes only the title that two
   await waitForStats(second, ({ originBytes }) => originBytes > 0);
   await play(second, 742);
   await waitForStats(second, ({ peers }) => peers.length > 0);
-  await second.page.evaluate("hls.config.maxMaxBufferLength = 600");
-  // Fast playback would shorten each deadline to about the time that the service needs to hash a segment.
-  await watch(second, LONG_SECONDS, 1);
-  const { peerBytes } = await stats(second);
-  t.diagnostic(`${peerBytes} of ${titleBytes} bytes came from the peer`);
-  // The video is a loop, so a third of its pieces are repeats and come from the store.
-  assert.ok(peerBytes >= titleBytes / 2, `${peerBytes} of ${titleBytes} bytes came from the peer`);
+  await withoutEnding(cdn, async () => {
+    await second.page.evaluate("hls.config.maxMaxBufferLength = 600");
+    await watch(second);
+  });
+  await untilReceived(second, endingBytes());
   assert.deepEqual([...new Set(fetched().map(({ path }) => path.split("/")[2]))], ["742"]);
   const segments = fetched().filter(({ path, status }) => path.endsWith(".m4s") && status === 200);
   assert.equal(new Set(segments.map(({ path }) => path)).size, segments.length);
@@ -80,7 +81,7 @@ test("50 changes of source leave a viewer's memory flat", async (t) => {
   const { open, play } = await openCatalogue(t);
   const inPage = 'data-engine-worker="off"';
   const viewers = [await open(inPage), await open(inPage)] as const;
-  for (const { page } of viewers) await page.evaluate("hls.config.maxMaxBufferLength = 10");
+  for (const { page } of viewers) await page.evaluate("hls.config.maxMaxBufferLength = 8");
   const playTitles = async (from: number, to: number) => {
     for (let title = from; title < to; title++)
       for (const viewer of viewers) {
@@ -99,9 +100,12 @@ test("50 changes of source leave a viewer's memory flat", async (t) => {
   assert.ok(after < before * 1.25, `${before} bytes grew to ${after}`);
 });
 
-async function receivedBytes(viewer: Viewer): Promise<number> {
-  const { originBytes, peerBytes, storeBytes } = await stats(viewer);
-  return originBytes + peerBytes + storeBytes;
+/** Added up in the page, because its stats list every segment of 16 titles. */
+function receivedBytes({ page }: Viewer): Promise<number> {
+  return page.evaluate(`{
+    const { originBytes, peerBytes, storeBytes } = Rivulet.current.stats;
+    originBytes + peerBytes + storeBytes;
+  }`) as Promise<number>;
 }
 
 /** The heap without compiled code, which grows as functions get hot, and the piece cache, which `memoryBytes` limits. */

@@ -1,13 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { holdResponses } from "../../support/hold-responses.ts";
+import type { BytesBySource } from "#sdk/entries/index.ts";
 import { packageVideo } from "../../support/packagers.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 import { MODULES } from "./support/own-settings-stage.ts";
+import { receivedBytes } from "./support/peer-bytes.ts";
+import { withhold } from "./support/withhold.ts";
+
+const PRELOADED_BYTES = 1_800_000;
+
+const loadedBytes = ({ originBytes, peerBytes, storeBytes }: BytesBySource) =>
+  originBytes + peerBytes + storeBytes;
 
 test("dash.js preloads from another viewer before it has an element", async (t) => {
   const folder = await packageVideo(t, "ffmpeg's $Number$ with a duration", 3);
@@ -28,11 +35,13 @@ test("dash.js preloads from another viewer before it has an element", async (t) 
 </script>`;
 
   const first = await stage.visit(page);
-  await waitForStats(first, ({ originBytes, storeBytes }) => originBytes + storeBytes > 1_800_000);
+  await waitForStats(first, (now) => loadedBytes(now) > PRELOADED_BYTES);
   // Or a slow machine would load all of it before it has a peer.
-  const release = holdResponses(cdn, "/video/chunk-stream0-00004.m4s");
+  const release = withhold(cdn, (path) => path.endsWith("stream0-00004.m4s"));
+  withhold(cdn, (path) => /stream0-0001[01]\.m4s$/.test(path));
   const second = await stage.visit(page);
   await waitForStats(second, ({ peers }) => peers.length > 0).finally(release);
-  await waitForStats(second, ({ peerBytes }) => peerBytes > 400_000);
+  // That is more than the segments up to the held ones have.
+  await waitForStats(second, (now) => receivedBytes(now) > 0 && loadedBytes(now) > PRELOADED_BYTES, 60);
   assert.deepEqual(complaints(first, second), []);
 });

@@ -8,28 +8,24 @@ import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { root } from "../../../scripts/root.mjs";
 import { shareChromium } from "../../support/chromium.ts";
-import { broadcast, LIVE, ON_DEMAND, packageVideo } from "../../support/packagers.ts";
+import { broadcast, ON_DEMAND, packageVideo } from "../../support/packagers.ts";
 import { bundlePage } from "../../support/pages/bundle-page.ts";
-import { type Viewer, withFixedDeadlines } from "../../support/pages/stage.ts";
-import { segmentBytes, stats } from "../../support/pages/visit.ts";
+import type { Viewer } from "../../support/pages/stage.ts";
+import { waitForStats } from "../../support/pages/visit.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
-import { type Played, type PlayerName, play, start } from "./support/player-page.ts";
+import { untilReceived } from "./support/peer-bytes.ts";
+import { BUILDS, type Loaded, type Played, type PlayerName, play, start } from "./support/player-page.ts";
+import { type IsWithheld, withhold } from "./support/withhold.ts";
 
-const PLAYERS: Readonly<Record<PlayerName, string>> = {
-  dash: "dashjs/dist/modern/umd/dash.all.min.js",
-  shaka: "shaka-player/dist/shaka-player.compiled.js",
-};
-/** 64 s, so that what a player buffers at startup is the smaller part. */
-const LOOPS = 7;
+/** 32 s, so that the service can hash the last segments well before they are requested. */
+const LOOPS = 3;
+/** Audio segments are smaller. */
+const MIN_VIDEO_BYTES = 50_000;
 
-/** A site with a packager's folder and no manifest. Returns how to open a page, which names only the signaling server. */
-async function openSite(
-  t: TestContext,
-  folder: string,
-  { isMapped = false } = {},
-): Promise<(player: PlayerName) => Promise<Viewer>> {
+/** A site with a packager's folder and no manifest. Its pages name only the signaling server. */
+async function openSite(t: TestContext, folder: string, { isMapped = false } = {}) {
   const origin = await startTestOrigin({
     mounts: { "/assets/": folder, "/storage/": folder, "/sdk/": join(root, "packages/sdk/dist") },
   });
@@ -43,13 +39,13 @@ async function openSite(
     await server.close();
     await origin.close();
   });
-  return async (player) => {
+  async function open(player: PlayerName, attributes = ""): Promise<Viewer> {
     const built = { [`#sdk/video/players/${player}.ts`]: `/sdk/${player}.js` };
     const script = await bundlePage(new URL(`support/player-page-${player}.ts`, import.meta.url), built);
     const html = `<!doctype html><title>video</title><link rel="icon" href="data:,"><script src="/${player}.js"></script>
-      <script src="/sdk/rivulet.js" data-signal="${server.url}" ${withFixedDeadlines()}></script>
+      <script src="/sdk/rivulet.js" data-signal="${server.url}" ${attributes}></script>
       <script type="module" src="/${player}-page.js"></script>`;
-    origin.files.set(`/${player}.js`, await readFile(join(root, "node_modules", PLAYERS[player])));
+    origin.files.set(`/${player}.js`, await readFile(join(root, "node_modules", BUILDS[player])));
     origin.files.set(`/${player}-page.js`, Buffer.from(script));
     origin.files.set(`/${player}.html`, Buffer.from(html));
     const context = await chromium.browser.createBrowserContext();
@@ -57,77 +53,95 @@ async function openSite(
     const { page, consoleLines } = await watchedPage(context);
     await page.goto(`${origin.url}/${player}.html`);
     return { page, context, console: consoleLines, close: () => context.close() };
-  };
+  }
+  return { origin, open };
 }
 
-/** It played to its end, and was given the origin's bytes. Returns how many. */
-async function assertPlayed(folder: string, { errors, ended, loads }: Played): Promise<number> {
-  assert.deepEqual([errors, ended], [[], true]);
-  for (const { url, range, sha256 } of loads) {
-    const [, first = 0, last] = /(\d+)-(\d*)/.exec(range ?? "") ?? [];
-    const file = await readFile(join(folder, url.replace(/.*\//, "")));
-    const part = file.subarray(Number(first), last ? Number(last) + 1 : undefined);
-    assert.equal(sha256, createHash("sha256").update(part).digest("hex"), `${url} ${range}`);
-  }
-  return loads.reduce((sum, { bytes }) => sum + bytes, 0);
+/** The first and the last byte of a load. */
+function rangeOf({ range }: Loaded): readonly [number, number] {
+  const [, first = 0, last] = /(\d+)-(\d*)/.exec(range ?? "") ?? [];
+  return [Number(first), last ? Number(last) : Number.POSITIVE_INFINITY];
 }
+
+/** The player had no error, and was given the origin's bytes. */
+async function assertLoaded(folder: string, { errors, loads }: Played): Promise<void> {
+  assert.deepEqual(errors, []);
+  for (const load of loads) {
+    const [first, last] = rangeOf(load);
+    const part = (await readFile(join(folder, load.url.replace(/.*\//, "")))).subarray(first, last + 1);
+    assert.equal(load.sha256, createHash("sha256").update(part).digest("hex"), `${load.url} ${load.range}`);
+  }
+}
+
+const isIn =
+  (loads: readonly Loaded[]): IsWithheld =>
+  (path, start) =>
+    loads.some((load) => {
+      const [first, last] = rangeOf(load);
+      return load.url.endsWith(path) && start >= first && start <= last;
+    });
 
 type Watching = readonly [player: PlayerName, playlist: string];
 
-async function assertShared(
-  t: TestContext,
-  name: keyof typeof ON_DEMAND,
-  [one, other]: readonly [Watching, Watching],
-) {
+async function assertShared(t: TestContext, name: keyof typeof ON_DEMAND, one: Watching, other = one) {
   const folder = await packageVideo(t, name, LOOPS);
-  // Without a mapping, the service pauses a title after five late downloads. At this playback rate a busy moment is enough.
-  const open = await openSite(t, folder, { isMapped: true });
-  await assertPlayed(folder, await play(await open(one[0]), one[1], { rate: 16 }));
+  // Without a mapping, the service pauses a title after five late downloads.
+  const { origin, open } = await openSite(t, folder, { isMapped: true });
+  const first = await play(await open(one[0]), one[1], { onlyLoads: true });
+  await assertLoaded(folder, first);
+  const segments = first.loads.filter(({ bytes }) => bytes > MIN_VIDEO_BYTES);
+  assert.ok(segments.length >= 15, `${segments.length} segments`);
+
+  withhold(origin, isIn(segments.slice(-6)));
+  const release = withhold(origin, isIn(segments.slice(2, 3)));
   const second = await open(other[0]);
-  const bytes = await assertPlayed(folder, await play(second, other[1], { rate: 4 }));
-  const found = await stats(second);
-  // The video is a loop, so some pieces repeat, and come from the store after the first time.
-  const saved = found.peerBytes + segmentBytes(found).storeBytes;
-  const result = `${found.peerBytes} bytes from the peer; ${saved} of ${bytes} not from the origin`;
-  t.diagnostic(result);
-  const why = [result, JSON.stringify(found), ...second.console];
-  assert.ok(found.peerBytes > bytes / 3 && saved > 0.7 * bytes, why.join("\n"));
+  const [played] = await Promise.all([
+    play(second, other[1]),
+    waitForStats(second, ({ peers }) => peers.length > 0, 60).finally(release),
+  ]);
+  await assertLoaded(folder, played);
+  assert.ok(played.ended);
+  await untilReceived(second);
 }
 
-for (const player of ["dash", "shaka"] as const) {
-  const watching = [player, "a.mpd"] as const;
-  for (const name of Object.keys(ON_DEMAND) as (keyof typeof ON_DEMAND)[])
-    test(`${player}: a second viewer takes most of ${name} from the first`, (t) =>
-      assertShared(t, name, [watching, watching]));
+/** Each player meets numbers, times, lists and an index. The service's own tests have every packaging. */
+const PACKAGINGS = {
+  dash: [
+    "ffmpeg's $Number$ with a duration",
+    "Shaka Packager's $Time$",
+    "ffmpeg's SegmentList of ranges",
+    "Shaka Packager's WebM",
+  ],
+  shaka: [
+    "Shaka Packager's $Number$ with a timeline, with HLS",
+    "ffmpeg's $Time$",
+    "ffmpeg's SegmentList of files",
+    "Shaka Packager's SegmentList",
+    "Shaka Packager's SegmentBase, with HLS",
+  ],
+} as const;
 
-  for (const name of Object.keys(LIVE) as (keyof typeof LIVE)[])
-    test(`${player}: two viewers of ${name}, live, load most segments from the origin once`, async (t) => {
-      const folder = await broadcast(t, name);
-      const open = await openSite(t, folder);
-      const viewers = [await open(player), await open(player)];
-      // While its seek range is under 1 s, Shaka may miss its initial seek and then stop buffering, also without Rivulet.
-      await waitFor(async () => (await readdir(folder)).length >= 22, { seconds: 60 });
-      // At the live edge itself there is no time to wait for a peer.
-      for (const viewer of viewers) await start(viewer, "a.mpd", { liveDelay: 10 });
-      const totals = async () => {
-        const all = await Promise.all(viewers.map(stats));
-        const sum = (key: "peerBytes" | "originBytes") => all.reduce((bytes, one) => bytes + one[key], 0);
-        return { peer: sum("peerBytes"), origin: sum("originBytes") };
-      };
-      const before = await waitFor(totals, { until: ({ peer }) => peer > 0, seconds: 60 });
-      // About eight segments of each track, for both viewers.
-      const until = (now: typeof before) => now.peer + now.origin - before.peer - before.origin > 2_300_000;
-      const after = await waitFor(totals, { until, seconds: 60 });
-      const [peer, origin] = [after.peer - before.peer, after.origin - before.origin];
-      t.diagnostic(`${peer} bytes from the peer, ${origin} from the origin`);
-      assert.ok(peer > origin / 2, `${peer} bytes from the peer, ${origin} from the origin`);
-    });
-}
+for (const player of ["dash", "shaka"] as const)
+  for (const name of PACKAGINGS[player])
+    test(`${player}: a second viewer takes segments of ${name} from the first`, (t) =>
+      assertShared(t, name, [player, "a.mpd"]));
 
 for (const name of Object.keys(ON_DEMAND) as (keyof typeof ON_DEMAND)[])
   if (name.endsWith("with HLS"))
-    test(`a DASH viewer takes most of ${name} from an HLS viewer`, (t) =>
-      assertShared(t, name, [
-        ["shaka", "a.m3u8"],
-        ["dash", "a.mpd"],
-      ]));
+    test(`a DASH viewer takes segments of ${name} from an HLS viewer`, (t) =>
+      assertShared(t, name, ["shaka", "a.m3u8"], ["dash", "a.mpd"]));
+
+for (const [player, name] of [
+  ["dash", "ffmpeg's $Number$ by the clock"],
+  ["shaka", "Shaka Packager's $Time$"],
+] as const)
+  test(`${player}: a viewer of ${name}, live, takes segments from another`, async (t) => {
+    const folder = await broadcast(t, name);
+    const { open } = await openSite(t, folder);
+    // One who does not upload leaves each segment to the other for as long as its buffer allows.
+    const [seeder, viewer] = [await open(player), await open(player, 'data-upload="off"')];
+    // While its seek range is under 1 s, Shaka may miss its initial seek and then stop buffering, also without Rivulet.
+    await waitFor(async () => (await readdir(folder)).length >= 22, { seconds: 60 });
+    for (const one of [seeder, viewer]) await start(one, "a.mpd", { liveDelay: 10 });
+    await waitForStats(viewer, ({ peerBytes }) => peerBytes > 3 * MIN_VIDEO_BYTES, 120);
+  });

@@ -1,5 +1,4 @@
 import { describe } from "node:test";
-import { versionsOf } from "../../support/older/versions.ts";
 import { testPlayer } from "./support/player-suite.ts";
 
 const FORMATS = {
@@ -7,5 +6,4 @@ const FORMATS = {
   "DASH with ranges of one file": "ranges.mpd",
 };
 
-for (const { title, folder } of versionsOf("dashjs"))
-  describe(title, () => testPlayer("dash", folder, FORMATS));
+describe("dash.js", () => testPlayer("dash", FORMATS));

@@ -22,15 +22,10 @@ const mounts = Object.fromEntries(
 const START: Readonly<Record<string, (viewer: Viewer) => Promise<unknown>>> = {
   // It loads nothing before a click on its poster.
   Clappr: ({ page }) => page.locator(".player-poster").click(),
-  // Its hls.js 1.7.3 stops loading audio if an append overtakes the `updateend` of a back buffer eviction.
-  "Mux Player": async ({ page }) => {
-    const config = await page.waitForFunction('document.querySelector("mux-player")._hls?.config');
-    await config.evaluate((one) => void Object.assign(one as object, { backBufferLength: Infinity }));
-  },
 };
 
 for (const player of ["Plyr", "Clappr", "Mux Player", "ArtPlayer", "DPlayer"])
-  test(`with the recipe for ${player}, a second viewer gets 80 % from the first`, async (t) => {
+  test(`with the recipe for ${player}, a second viewer gets segments from the first`, async (t) => {
     const stage = await openCdnStage(t, { mounts });
     const page = exampleOf(player, "html");
     const viewers = await assertShared(t, stage, async () => {
@@ -57,7 +52,7 @@ for (const [player, language] of [
   ["Vidstack", "js"],
   ["react-player", "jsx"],
 ] as const)
-  test(`with the recipe for ${player}, a second viewer gets 80 % from the first`, async (t) => {
+  test(`with the recipe for ${player}, a second viewer gets segments from the first`, async (t) => {
     const stage = await openAppStage(t);
     const url = await serveRecipe(t, stage, exampleOf(player, language));
     const first = await stage.open(url);

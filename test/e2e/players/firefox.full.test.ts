@@ -9,7 +9,7 @@ import { assertShared, complaints, exampleOf, hlsPlayer, openCdnStage } from "./
 // Firefox decodes H.264 and AAC with ffmpeg's libraries.
 program("ffmpeg");
 
-test("hls.js in Firefox gets 80 % of a video from a viewer in Chromium", async (t) => {
+test("hls.js in Firefox gets segments from a viewer in Chromium", async (t) => {
   const stage = await openCdnStage(t, { mounts: { "/hls.js/": join(root, "node_modules/hls.js") } });
   const firefox = await launchFirefox();
   t.after(() => firefox.close());

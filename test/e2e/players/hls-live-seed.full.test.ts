@@ -3,11 +3,13 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { startCli } from "../../support/cli/run-cli.ts";
 import { LiveChannel } from "../../support/live-channel.ts";
-import { stats, waitForStats } from "../../support/pages/visit.ts";
+import { waitForStats } from "../../support/pages/visit.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 import { SEGMENT_SECONDS, tsMaster, tsPlaylist, tsSegment } from "./support/hls-segments.ts";
+import { pausedPlayer, WINDOW_SEGMENTS } from "./support/live-viewers.ts";
+import { withhold } from "./support/withhold.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 const [TAGS = ""] = /(<script src=.*\n)+/.exec(readFileSync(new URL("docs/video.md", ROOT), "utf8")) ?? [];
@@ -20,7 +22,7 @@ test("a viewer without a manifest meets the seeder of its playlist, and gets its
   cdn.files.set("/live/master.m3u8", Buffer.from(tsMaster({ "hi/index.m3u8": 2e6, "lo/index.m3u8": 5e5 })));
   const channel = new LiveChannel({
     segmentSeconds: SEGMENT_SECONDS,
-    windowSegments: 6,
+    windowSegments: WINDOW_SEGMENTS,
     segment: (number) => ({ name: `s${number}.ts`, bytes: tsSegment(number) }),
     playlist: (names, first) => tsPlaylist(names, { first, ended: false }),
     write(name, bytes) {
@@ -36,24 +38,16 @@ test("a viewer without a manifest meets the seeder of its playlist, and gets its
   await channel.until(channel.published.length + 1);
   assert.deepEqual(segments(), []);
 
-  const viewer =
-    await stage.visit(`<video muted autoplay></video>${TAGS.replace("wss://signal.example", server.url)}
-    <script>
-      const hls = new Hls({ startLevel: 0, liveSyncDurationCount: 5 });
-      hls.on(Hls.Events.MANIFEST_PARSED, () => { hls.loadLevel = 0; });
-      hls.loadSource("${playlist}");
-      hls.attachMedia(document.querySelector("video"));
-    </script>`);
+  const viewer = await stage.visit(TAGS.replace("wss://signal.example", server.url) + pausedPlayer(playlist));
   await seeder.said(/Viewers play .*\/lo\//);
-  await waitForStats(viewer, ({ peerBytes }) => peerBytes > 0);
-  const before = await stats(viewer);
-  const after = await waitFor(() => stats(viewer), {
-    until: ({ peerBytes }) => peerBytes - before.peerBytes >= 4 * tsSegment(0).byteLength,
-    seconds: 60,
-  });
-  const [peer, origin] = [after.peerBytes - before.peerBytes, after.originBytes - before.originBytes];
-  t.diagnostic(`${peer} bytes from the seeder, ${origin} from the origin`);
-  assert.ok(peer > origin, `${peer} bytes from the seeder, ${origin} from the origin`);
+  await waitForStats(viewer, ({ peerBytes }) => peerBytes > 0, 60);
+  // From now on only the seeder, whose requests have no Origin header, can load segments.
+  const from = channel.published.length + 2;
+  withhold(
+    cdn,
+    (path, _, { origin }) => origin !== undefined && Number(/(\d+)\.ts$/.exec(path)?.[1]) >= from,
+  );
+  await waitFor(() => viewer.page.evaluate(`newest >= ${from + 1}`), { seconds: 60 });
   assert.deepEqual(
     segments().filter((path) => !path.includes("/lo/")),
     [],

@@ -2,12 +2,18 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { LiveChannel } from "../../support/live-channel.ts";
-import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import type { LoggedRequest } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 import { SEGMENT_SECONDS, tsMaster, tsPlaylist, tsSegment } from "./support/hls-segments.ts";
+import {
+  assertSharedLive,
+  pausedPlayer,
+  playNewest,
+  untilAtEdge,
+  WINDOW_SEGMENTS,
+} from "./support/live-viewers.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 const [TAGS = ""] = /(<script src=.*\n)+/.exec(readFileSync(new URL("docs/video.md", ROOT), "utf8")) ?? [];
@@ -40,31 +46,26 @@ async function openChannel(t: TestContext, { folderOf, queryOf, manifestIgnorePa
     );
   const channel = new LiveChannel({
     segmentSeconds: SEGMENT_SECONDS,
-    windowSegments: 6,
+    windowSegments: WINDOW_SEGMENTS,
     segment: (number) => ({ name: `s${number}.ts`, bytes: tsSegment(number) }),
     playlist: (names, first) => tsPlaylist(names, { first, ended: false }),
     write,
   });
-  await channel.start();
-  t.after(() => channel.stop());
+  await channel.add(WINDOW_SEGMENTS);
   return {
     channel,
     cdn,
     /** The requests of the manifest service. */
     fetched: () => cdn.log.requests().filter(({ headers }) => !headers["sec-fetch-mode"]),
-    async end() {
-      await channel.stop();
+    end() {
       const playlist = cdn.files.get(`${folderOf("ann")}/lo/index.m3u8`) ?? assert.fail();
       write("index.m3u8", Buffer.concat([playlist, Buffer.from("#EXT-X-ENDLIST\n")]));
     },
     open: (viewer: string) =>
-      stage.visit(`<video muted autoplay></video>${TAGS.replace("wss://signal.example", server.url)}
-        <script>
-          const hls = new Hls({ startLevel: 0, liveSyncDurationCount: 5 });
-          hls.on(Hls.Events.MANIFEST_PARSED, () => { hls.loadLevel = 0; });
-          hls.loadSource("${cdn.url}${folderOf(viewer)}/master.m3u8${queryOf(viewer)}");
-          hls.attachMedia(document.querySelector("video"));
-        </script>`),
+      stage.visit(
+        TAGS.replace("wss://signal.example", server.url) +
+          pausedPlayer(`${cdn.url}${folderOf(viewer)}/master.m3u8${queryOf(viewer)}`),
+      ),
   };
 }
 
@@ -87,32 +88,20 @@ for (const [what, urls] of Object.entries<Urls>({
         .filter(({ path, bytes }) => path.endsWith(".ts") && bytes > 0)
         .map(({ path }) => path.replace(/.*live/, ""));
     const first = await open("ann");
-    await waitForStats(first, ({ originBytes }) => originBytes > 0);
-    await channel.until(channel.published.length + 2);
+    await untilAtEdge(first, channel);
+    await channel.add(2);
+    await untilAtEdge(first, channel);
     const alone = segmentsIn(cdn.log.requests());
     assert.deepEqual([fetched(), alone], [[], [...new Set(alone)]]);
 
     const viewers = [first, await open("bob")] as const;
-    const totals = async () => {
-      const all = await Promise.all(viewers.map(stats));
-      const sum = (key: "peerBytes" | "storeBytes" | "originBytes") =>
-        all.reduce((bytes, one) => bytes + one[key], 0);
-      // The video is a loop, so most pieces repeat, and come from the store after the first time.
-      return { peer: sum("peerBytes"), store: sum("storeBytes"), origin: sum("originBytes") };
-    };
-    const before = await waitFor(totals, { until: ({ peer }) => peer > 0, seconds: 60 });
-    await channel.until(channel.published.length + 8);
-    const after = await totals();
-    const [peer, origin] = [after.peer - before.peer, after.origin - before.origin];
-    t.diagnostic(`${peer} bytes from the peer, ${origin} from the origin`);
-    assert.ok(
-      peer > 0 && peer + after.store - before.store > origin / 2,
-      `${peer} bytes from the peer, ${origin} from the origin`,
-    );
+    await assertSharedLive(cdn, channel, viewers);
 
-    await end();
-    for (const { page } of viewers)
-      await waitFor(() => page.evaluate("document.querySelector('video').ended"), { seconds: 60 });
+    end();
+    for (const viewer of viewers) {
+      await playNewest(viewer);
+      await waitFor(() => viewer.page.evaluate("hls.media.ended"), { seconds: 60 });
+    }
     const hashed = segmentsIn(fetched());
     assert.deepEqual(hashed, [...new Set(hashed)]);
     assert.deepEqual(

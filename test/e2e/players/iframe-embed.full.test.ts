@@ -8,8 +8,8 @@ import { runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { root } from "../../../scripts/root.mjs";
-import { complaints, exampleOf } from "./support/cdn-stage.ts";
-import { longFiles, longPlaylists } from "./support/long-video.ts";
+import { complaints, exampleOf, watchWithPeer } from "./support/cdn-stage.ts";
+import { endingBytes, longFiles, longPlaylists } from "./support/long-video.ts";
 
 test("viewers of the iframe of docs/embeds.md share across two hosts, with only the player's origin allowed", async (t) => {
   const { "master.m3u8": master = "", ...playlists } = longPlaylists();
@@ -37,15 +37,21 @@ test("viewers of the iframe of docs/embeds.md share across two hosts, with only 
   player.files.set("/embed.html", printed("The player page"));
   stage.origin.files.set("/host.html", printed("The embed code"));
 
-  async function watchOn(host: string, bytes: "originBytes" | "peerBytes") {
+  async function visit(host: string) {
     const viewer = await stage.open("/blank.html");
     await viewer.page.goto(`${stage.origin.url.replace("127.0.0.1", host)}/host.html`);
     const frame = await viewer.page.waitForFrame((one) => one.url().startsWith(player.url));
-    await waitFor(() => frame.evaluate(`window.Rivulet?.current.stats.${bytes} > 0`), { seconds: 60 });
-    return viewer;
+    return { ...viewer, has: (stat: string) => frame.evaluate(`window.Rivulet?.current.stats.${stat}`) };
   }
 
-  const first = await watchOn("news.localhost", "originBytes");
-  const second = await watchOn("blog.localhost", "peerBytes");
+  const first = await visit("news.localhost");
+  const videoBytes = Object.values(longFiles()).reduce((sum, { byteLength }) => sum + byteLength, 0);
+  await waitFor(() => first.has(`originBytes >= ${videoBytes}`), { seconds: 60 });
+  const second = await watchWithPeer(
+    player,
+    () => visit("blog.localhost"),
+    ({ has }) => has("peers.length > 0"),
+    ({ has }) => waitFor(() => has(`peers[0]?.downloadedBytes >= ${endingBytes()}`), { seconds: 60 }),
+  );
   assert.deepEqual(complaints(first, second), []);
 });

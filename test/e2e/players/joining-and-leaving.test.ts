@@ -3,11 +3,12 @@ import { fullTest } from "../../support/full.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { numberedSegments, openMappedStage } from "./support/mapped-stage.ts";
+import { untilReceived } from "./support/peer-bytes.ts";
 
 const SIZE = 300_000;
 
 fullTest("a viewer who does not upload finds a later one who does, without announcing again", async (t) => {
-  const { visit, play } = await openMappedStage(t, numberedSegments([SIZE, SIZE]));
+  const { visit, play, playFromPeers } = await openMappedStage(t, numberedSegments([SIZE, SIZE]));
   const phone = await visit('data-upload="off"');
   await phone.page.evaluate(`heard = [];
     const { parse } = JSON;
@@ -18,8 +19,8 @@ fullTest("a viewer who does not upload finds a later one who does, without annou
   await play(await visit(), [0, 1], 0);
   // The next announce is a minute away, which is longer than this waits.
   await waitForStats(phone, ({ peers }) => peers.length === 1);
-  await play(phone, [1]);
-  await waitForStats(phone, ({ peerBytes }) => peerBytes === SIZE);
+  await playFromPeers(phone, [1]);
+  await untilReceived(phone, SIZE);
 });
 
 test("a lone viewer leaves a live swarm once the playlist has none of its segments", async (t) => {

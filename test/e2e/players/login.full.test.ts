@@ -8,8 +8,10 @@ import { runningServer } from "../../support/signaling/running-server.ts";
 import { signedToken, TOKEN_SECRET } from "../../support/signaling/tokens.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { withoutEnding } from "./support/cdn-stage.ts";
+import { endingBytes, longFiles, longPlaylists } from "./support/long-video.ts";
 import { MODULES, type OwnCode, PLAYERS } from "./support/own-settings-stage.ts";
-import { mediaFiles, mediaPlaylists } from "./support/player-page-media.ts";
+import { untilReceived } from "./support/peer-bytes.ts";
 
 declare const window: Window & { readonly loaded: Promise<string[]> };
 
@@ -17,7 +19,6 @@ const PAGES = {
   ...PLAYERS,
   videojs: {
     script: "video.js/dist/video.min.js",
-    source: "segments.m3u8",
     tags: '<script src="/sdk/rivulet-videojs.js"></script>',
     make: ({ setup = "" }: OwnCode) => `
       const player = videojs(video, { muted: true, autoplay: true });
@@ -40,18 +41,17 @@ const bytesOf = (text: string) => new TextEncoder().encode(text);
 
 /** Two members watch a video that another site serves only with a login. */
 async function watchTogether(t: TestContext, { player, own, header, hasService }: Scenario): Promise<void> {
-  const site = await openStage({ sizes: {}, files: mediaFiles(), signaling: false });
+  const site = await openStage({ sizes: {}, files: longFiles(), signaling: false });
   t.after(() => site.close());
   // A cookie for another site needs a secure context, which `localhost` is.
-  const cdn = await startTestOrigin({ cors: false, latencyMs: 20 });
+  const cdn = await startTestOrigin({ cors: false });
   t.after(() => cdn.close());
   const cdnUrl = cdn.url.replace("127.0.0.1", "localhost");
   const manifest = new TextDecoder()
     .decode(site.origin.files.get("/rivulet.json"))
     .replace(site.origin.url, cdnUrl);
-  for (const [name, bytes] of Object.entries(mediaFiles())) cdn.files.set(`/assets/${name}`, bytes);
-  for (const [name, text] of Object.entries(mediaPlaylists()))
-    cdn.files.set(`/assets/${name}`, bytesOf(text));
+  for (const [name, bytes] of Object.entries(longFiles())) cdn.files.set(`/assets/${name}`, bytes);
+  for (const [name, text] of Object.entries(longPlaylists())) cdn.files.set(`/assets/${name}`, bytesOf(text));
   cdn.files.set("/login", new Uint8Array());
   if (!hasService) cdn.files.set("/assets/rivulet.json", bytesOf(manifest));
   const viewers = new Map<string, Viewer>();
@@ -61,7 +61,7 @@ async function watchTogether(t: TestContext, { player, own, header, hasService }
   };
   const requests = demandLogin(cdn, "/assets/", async ({ [header]: login = "" }, path) => {
     // Otherwise it is chance how much he loads before the connection is made.
-    if (login === "member=bob" && path.endsWith(".m4s")) await waitFor(bobHasPeer);
+    if (login === "member=bob" && path.endsWith(".m4s")) await waitFor(bobHasPeer, { seconds: 60 });
     return login.startsWith("member=");
   });
   cdn.server.prependListener("request", ({ url = "" }, response) => {
@@ -69,13 +69,16 @@ async function watchTogether(t: TestContext, { player, own, header, hasService }
     if (cookie) response.setHeader("set-cookie", `${cookie}; Secure; SameSite=None; Partitioned`);
   });
   const service = {
+    // Without a mapping, the service pauses a title after five late downloads, which a busy machine brings about.
+    originMap: [`${cdnUrl}/assets/=${cdnUrl}/assets/`],
     origins: [cdnUrl],
     manifestAllowPrivate: true,
     manifestRequireToken: true,
     manifestCredentials: JSON.stringify({ [cdnUrl]: { [header]: "member=service" } }),
   };
   const server = await runningServer(t, { tokenSecret: TOKEN_SECRET, ...(hasService && service) });
-  const { script, source, tags, make } = PAGES[player];
+  const { script, tags, make } = PAGES[player];
+  const source = player === "dash" ? "index.mpd" : "master.m3u8";
   site.origin.files.set("/player.js", readFileSync(new URL(script, MODULES)));
 
   const watch = async (name: string) => {
@@ -112,13 +115,12 @@ window.loaded = (async () => {
       viewer.console.filter((line) => line.includes("[rivulet]")),
       [],
     );
-    return stats(viewer);
+    return viewer;
   };
 
   await watch("ann");
-  const { peerBytes, originBytes } = await watch("bob");
-  t.diagnostic(`${peerBytes} bytes from the peer, ${originBytes} from the origin`);
-  assert.ok(peerBytes > originBytes);
+  const bob = await withoutEnding(cdn, () => watch("bob"));
+  await untilReceived(bob, endingBytes());
 }
 
 const BY_XHR_SETUP = { settings: '{ xhrSetup: (xhr) => xhr.setRequestHeader("Authorization", login) }' };
@@ -148,6 +150,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "Shaka Player sends cookies to another site": {
     player: "shaka",
     own: {
+      settings: "{ streaming: { bufferingGoal: 60 } }",
       setup:
         "player.getNetworkingEngine().registerRequestFilter((_, request) => { request.allowCrossSiteCredentials = true; });",
     },
@@ -172,5 +175,5 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 for (const [what, scenario] of Object.entries(SCENARIOS))
-  test(`${what}: a second member takes most from the first, and each sends only its own login`, (t) =>
+  test(`${what}: a second member takes segments from the first, and each sends only its own login`, (t) =>
     watchTogether(t, scenario));

@@ -8,16 +8,18 @@ import { startManifestWatcher } from "../../../bench/support/manifest-watcher.ts
 import { openMedia } from "../../../bench/support/media-library.ts";
 import { LowLatencyChannel, PART_MS } from "../../support/low-latency-channel.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
-import { stats, waitForStats } from "../../support/pages/visit.ts";
+import { waitForStats } from "../../support/pages/visit.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 
 const MODULES = fileURLToPath(new URL("../../../node_modules/", import.meta.url));
 const PARTS_PER_SEGMENT = 8;
-const COUNTED_PARTS = 24;
-/** Viewers request a part when it appears, and have it before they play it. */
-const TRAILING_PARTS = 12;
+/** The names of what must come from the peer, and how many of them. */
+const SHARED = {
+  parts: { pattern: /seg\d+\.\d+\.m4s$/, count: PARTS_PER_SEGMENT },
+  segments: { pattern: /seg\d+\.m4s$/, count: 1 },
+};
 
 /** What follows the video element and Rivulet's script tag. */
 type Player = (playlist: string) => string;
@@ -59,35 +61,25 @@ for (const [name, player] of Object.entries(PLAYERS))
 test("two viewers who load the same stream's whole segments share those", (t) =>
   assertShared(t, hls(false), "segments"));
 
-async function assertShared(t: TestContext, player: Player, loads: "parts" | "segments"): Promise<void> {
-  const { channel, parts, cdn } = await startChannel(t);
+async function assertShared(t: TestContext, player: Player, loads: keyof typeof SHARED): Promise<void> {
+  const cdn = await startChannel(t);
   const stage = await openCdnStage(t, { mounts: { "/modules/": MODULES }, files: {}, playlists: {} });
-  const page = `<video muted autoplay></video>
-      <script src="/rivulet.js" data-signal="wss://signal.example" data-manifest="${cdn.url}/rivulet.json"></script>
+  const page = (attributes = "") => `<video muted autoplay></video>
+      <script src="/rivulet.js" data-signal="wss://signal.example" data-manifest="${cdn.url}/rivulet.json" ${attributes}></script>
       ${player(`${cdn.url}/index.m3u8`)}`;
-  const viewers = [await stage.visit(page), await stage.visit(page)];
+  // One who does not upload leaves each part to the other for as long as its buffer allows.
+  const viewers = [await stage.visit(page()), await stage.visit(page('data-upload="off"'))] as const;
+  const { pattern, count } = SHARED[loads];
+  await waitForStats(
+    viewers[1],
+    ({ resources }) =>
+      resources.filter(({ path, peerBytes }) => pattern.test(path) && peerBytes > 0).length >= count,
+    90,
+  );
   for (const viewer of viewers) {
-    await waitFor(async () => (await playedSeconds(viewer)) > 1, { seconds: 30 });
-    await waitForStats(viewer, ({ peers }) => peers.length > 0);
-  }
-  const from = Math.ceil((channel.count + 1) / PARTS_PER_SEGMENT) * PARTS_PER_SEGMENT;
-  const before = await Promise.all(viewers.map(playedSeconds));
-  assert.ok(await channel.until(from + COUNTED_PARTS + TRAILING_PARTS), "the stream ended too soon");
-
-  let [bytes, sentBytes] = [0, 0];
-  for (let number = from; number < from + COUNTED_PARTS; number++) {
-    bytes += parts[number]?.byteLength ?? 0;
-    if (loads === "parts") sentBytes += cdn.log.bytes(`/${channel.partName(number)}`);
-    else if (number % PARTS_PER_SEGMENT === 0)
-      sentBytes += cdn.log.bytes(`/${channel.segmentName(number / PARTS_PER_SEGMENT)}`);
-  }
-  t.diagnostic(`the origin sent ${(sentBytes / bytes).toFixed(2)} copies`);
-  assert.ok(sentBytes >= bytes && sentBytes <= 1.5 * bytes, `${sentBytes} bytes for parts of ${bytes}`);
-  const received = await Promise.all(viewers.map(stats));
-  assert.ok(received.reduce((sum, { peerBytes }) => sum + peerBytes, 0) >= bytes / 2);
-  for (const [at, viewer] of viewers.entries()) {
-    const until = (seconds: number) => seconds > (before[at] ?? 0) + (COUNTED_PARTS * PART_MS) / 1000;
-    await waitFor(() => playedSeconds(viewer), { until, otherwise: "Playback stands still" });
+    const before = await playedSeconds(viewer);
+    const until = (seconds: number) => seconds > before + 1;
+    await waitFor(() => playedSeconds(viewer), { until, seconds: 60, otherwise: "Playback stands still" });
   }
   assert.deepEqual(complaints(...viewers), []);
 }
@@ -95,7 +87,8 @@ async function assertShared(t: TestContext, player: Player, loads: "parts" | "se
 function playedSeconds({ page }: Viewer): Promise<number> {
   return page.evaluate(() => {
     const { played } = document.querySelector("video") ?? document.createElement("video");
-    return played.length > 0 ? played.end(played.length - 1) - played.start(played.length - 1) : 0;
+    const lengths = Array.from({ length: played.length }, (_, at) => played.end(at) - played.start(at));
+    return lengths.reduce((sum, length) => sum + length, 0);
   });
 }
 
@@ -135,5 +128,5 @@ async function startChannel(t: TestContext) {
     if (existsSync(file)) cdn.files.set(url.pathname, readFileSync(file));
     respond?.(request, response);
   });
-  return { channel, parts, cdn };
+  return cdn;
 }

@@ -119,17 +119,16 @@ describe("a page's settings of its player hold for segments too", () => {
   });
   after(() => stage.close());
 
-  const watch = async ([, player, own]: Case): Promise<Watched> => {
-    const watched = await stage.watch(player, own);
+  const ended = (watched: Watched): Watched => {
     assert.deepEqual(watched.errors, []);
     assert.ok(watched.ended);
     assert.ok(watched.asked.length > 0);
     return watched;
   };
 
-  for (const personal of PERSONAL)
-    it(`${personal[0]}: the player requests all of it from the origin itself, and the console says so`, async () => {
-      const { asked, stats, console } = await watch(personal);
+  for (const [what, player, own] of PERSONAL)
+    it(`${what}: the player requests all of it from the origin itself, and the console says so`, async () => {
+      const { asked, stats, console } = ended(await stage.watch(player, own));
       assert.deepEqual(new Set(asked.map(({ headers }) => headers.authorization)), new Set([PASS]));
       assert.equal(
         stats.peerBytes + stats.storeBytes + stats.uploadedBytes,
@@ -140,10 +139,8 @@ describe("a page's settings of its player hold for segments too", () => {
     });
 
   for (const [what, player, own, has] of HARMLESS)
-    it(`${what}: most of the video comes from another viewer, and the origin is told`, async (t) => {
-      const { asked, stats } = await watch([what, player, own]);
-      t.diagnostic(`${stats.peerBytes} bytes from the peer, ${stats.originBytes} from the origin`);
-      assert.ok(stats.peerBytes > stats.originBytes);
+    it(`${what}: segments come from another viewer, and the origin is told`, async () => {
+      const { asked } = ended(await stage.watchFromPeer(player, own));
       assert.deepEqual(
         asked.filter((request) => !has(request)),
         [],

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, describe, it } from "node:test";
+import { olderVersionsOf } from "../../support/older/versions.ts";
 import { openOwnSettingsStage, type PlayerKind } from "./support/own-settings-stage.ts";
 
 const MODULES = new URL("../../../node_modules/", import.meta.url);
@@ -31,16 +32,16 @@ describe("the players' versions that the package names", () => {
   );
 
   for (const [kind, name] of Object.entries(PACKAGES) as [PlayerKind, string][]) {
-    for (const which of ["-oldest", ""]) {
-      const folder = new URL(`${name}${which}/`, MODULES);
+    const oldest = new URL(`${name}-oldest/`, MODULES);
+    const between = olderVersionsOf(name).filter(({ folder }) => versionOf(folder) !== versionOf(oldest));
+    for (const folder of [oldest, ...between.map((one) => one.folder)]) {
       const version = versionOf(folder);
-      it(`${name} ${version} plays, most of it from another viewer`, async (t) => {
-        if (which) assert.ok(peerDependencies[name].startsWith(`^${version}`), "the oldest one is tried");
-        const { ended, errors, stats, console } = await stage.watch(kind, { folder });
+      it(`${name} ${version} plays, with segments from another viewer`, async () => {
+        if (folder === oldest)
+          assert.ok(peerDependencies[name].startsWith(`^${version}`), "the oldest one is tried");
+        const { ended, errors, console } = await stage.watchFromPeer(kind, { folder });
         assert.deepEqual(errors, []);
         assert.ok(ended);
-        t.diagnostic(`${stats.peerBytes} bytes from the peer, ${stats.originBytes} from the origin`);
-        assert.ok(stats.peerBytes > stats.originBytes);
         assert.deepEqual(
           console.filter((line) => line.startsWith("[rivulet]")),
           [],

@@ -4,7 +4,6 @@ import type { Browser } from "puppeteer-core";
 import { qualityChange } from "#sdk/client/quality/quality-stats.ts";
 import { program } from "../../../scripts/setup/programs.mjs";
 import { launchFirefox } from "../../support/firefox.ts";
-import { LONG_SECONDS } from "./support/long-video.ts";
 import {
   assertBetween,
   CDN,
@@ -13,6 +12,7 @@ import {
   read,
   readTwice,
   readUntil,
+  SEGMENTS,
   TAG,
   until,
 } from "./support/quality-stage.ts";
@@ -98,7 +98,7 @@ type Own = Record<"start" | "playing" | "stalled" | "resumed", number>;
 
 async function check(t: TestContext, [scripts, code]: readonly [string, string], browser?: Browser) {
   const stage = await openQualityStage(t);
-  const lastSegment = `video-${LONG_SECONDS / 2}.m4s`;
+  const lastSegment = `video-${SEGMENTS}.m4s`;
   // Without video alone, Chromium plays the audio for three more seconds.
   const [start, resume] = [hold(stage, "video-1.m4s"), hold(stage, "audio-3.m4s")];
   hold(stage, lastSegment);
@@ -166,7 +166,7 @@ async function check(t: TestContext, [scripts, code]: readonly [string, string],
   await until(page, "own.switched");
   await playsAt(1_200_000);
 
-  await page.evaluate(`video.currentTime = ${LONG_SECONDS - 1}`);
+  await page.evaluate(`video.currentTime = ${2 * SEGMENTS - 1}`);
   const [seeking, stillSeeking] = await readTwice(page, 1200);
   assert.deepEqual(qualityChange(stillSeeking, seeking), { playedMs: 0, stalledMs: 0, stalls: 0 });
   const { starts, abandonedStarts } = await read(page);

@@ -6,7 +6,6 @@ import { formatManifest } from "#sdk/content/manifest.ts";
 import { launchChromium } from "../../support/chromium.ts";
 import { resourceOf } from "../../support/client/sample.ts";
 import { launchFirefox } from "../../support/firefox.ts";
-import { casesOf, fullTest } from "../../support/full.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -61,12 +60,14 @@ async function watchAlone(
   }
 }
 
-/** A newcomer plays the first segments. Returns the share that the CDN has saved, and checks the page's stats against that. */
+/** A newcomer plays the first segments. Returns the bytes that the CDN has saved, which the page's stats must not overstate. */
 async function newcomer(
-  { cdn, visit, join, play }: MappedStage,
+  stage: MappedStage,
   count: number,
   attributes = "",
+  play = stage.play,
 ): Promise<number> {
+  const { cdn, visit, join } = stage;
   cdn.log.reset();
   const viewer = await visit(attributes);
   await join(viewer);
@@ -76,28 +77,32 @@ async function newcomer(
   const sent = cdn.log.requests().filter(({ path }) => path.endsWith(".ts"));
   const savedBytes = count * SIZE - sent.reduce((sum, { bytes }) => sum + bytes, 0);
   assert.ok(peerBytes <= 1.03 * savedBytes, `${peerBytes} bytes were reported, and ${savedBytes} saved`);
-  return savedBytes / (count * SIZE);
+  return savedBytes;
 }
 
-async function assertSaved(...visit: Parameters<typeof newcomer>): Promise<void> {
-  const share = await newcomer(...visit);
-  assert.ok(share >= 0.8, `the CDN saved ${share} of the beginning`);
+/** The CDN sends a newcomer only the first segment. */
+async function assertSaved(stage: MappedStage, attributes = ""): Promise<void> {
+  const count = 4;
+  const savedBytes = await newcomer(stage, count, attributes, stage.playFromPeers);
+  assert.ok(savedBytes >= (count - 1) * SIZE, `the CDN saved ${savedBytes} bytes`);
 }
 
-for (const [name, launch] of casesOf(WINDOWS))
-  for (const reloads of casesOf([true, false]))
-    test(`in ${name}, a viewer who was alone for 100 MB serves the beginning without an HTTP cache${reloads ? ", after a reload" : ""}`, async (t) => {
-      const stage = await openMappedStage(t, video(49));
-      const alice = await stage.visit("", undefined, await windowOf(t, launch));
-      await watchAlone(stage, alice, 48);
-      if (name.endsWith("Chromium")) await clearHttpCache(alice);
-      if (reloads) await alice.page.reload();
-      await stage.play(alice, [48]);
-      await assertSaved(stage, 10);
-    });
+for (const [[name, launch], reloads] of [
+  ...WINDOWS.map((window) => [window, true] as const),
+  [WINDOWS[0], false] as const,
+])
+  test(`in ${name}, a viewer who was alone for 50 MB serves the beginning without an HTTP cache${reloads ? ", after a reload" : ""}`, async (t) => {
+    const stage = await openMappedStage(t, video(25));
+    const alice = await stage.visit("", undefined, await windowOf(t, launch));
+    await watchAlone(stage, alice, 24);
+    if (name.endsWith("Chromium")) await clearHttpCache(alice);
+    if (reloads) await alice.page.reload();
+    await stage.play(alice, [24]);
+    await assertSaved(stage);
+  });
 
 for (const [name, launch] of WINDOWS.slice(0, 2))
-  fullTest(`in ${name}, a viewer who has lost all its copies downloads nothing for a peer`, async (t) => {
+  test(`in ${name}, a viewer who has lost all its copies downloads nothing for a peer`, async (t) => {
     const stage = await openMappedStage(t, video(16));
     const alice = await stage.visit("", undefined, await windowOf(t, launch));
     await watchAlone(stage, alice, 16);
@@ -109,22 +114,19 @@ for (const [name, launch] of WINDOWS.slice(0, 2))
     assert.equal(await newcomer(stage, 4), 0);
   });
 
-fullTest(
-  "video on the page's own origin is seeded from the HTTP cache, whose misses stay off the network",
-  async (t) => {
-    const stage = await openMappedStage(t, video(24), { isSameOrigin: true });
-    const alice = await stage.visit("", undefined, await windowOf(t, launchChromium));
-    await watchAlone(stage, alice, 24);
-    await assertSaved(stage, 10);
-    assert.deepEqual(await records(alice), []);
-    await clearHttpCache(alice);
-    await alice.page.reload();
-    await stage.play(alice, [23]);
-    assert.equal(await newcomer(stage, 4), 0);
-  },
-);
+test("video on the page's own origin is seeded from the HTTP cache, whose misses stay off the network", async (t) => {
+  const stage = await openMappedStage(t, video(24), { isSameOrigin: true });
+  const alice = await stage.visit("", undefined, await windowOf(t, launchChromium));
+  await watchAlone(stage, alice, 24);
+  await assertSaved(stage);
+  assert.deepEqual(await records(alice), []);
+  await clearHttpCache(alice);
+  await alice.page.reload();
+  await stage.play(alice, [23]);
+  assert.equal(await newcomer(stage, 4), 0);
+});
 
-fullTest("a lone viewer's segments are seeded with a published manifest too", async (t) => {
+test("a lone viewer's segments are seeded with a published manifest too", async (t) => {
   const segments = video(24);
   const stage = await openMappedStage(t, segments);
   const resources = await Promise.all(segments.map((bytes, number) => resourceOf(`${number}.ts`, bytes)));
@@ -133,29 +135,26 @@ fullTest("a lone viewer's segments are seeded with a published manifest too", as
   const alice = await stage.visit(manifest);
   await watchAlone(stage, alice, 24, records);
   await clearHttpCache(alice);
-  await assertSaved(stage, 10, manifest);
+  await assertSaved(stage, manifest);
 });
 
-fullTest(
-  "a lone viewer stores nothing of a short visit, and of a long one no more than half of its quota",
-  async (t) => {
-    const { visit, play } = await openMappedStage(t, video(20));
-    const viewer = await visit(`data-quota-bytes="${8 * SIZE}"`);
-    await play(viewer, upTo(12));
-    assert.deepEqual(await viewer.page.evaluate("indexedDB.databases()"), []);
-    await play(viewer, upTo(20).slice(12));
-    await waitFor(async () => (await indexEntries(viewer)).length >= 4);
-    assert.deepEqual(
-      (await indexEntries(viewer)).map(({ place }) => place.file),
-      ["0.ts", "1.ts", "2.ts", "3.ts"],
-    );
-  },
-);
+test("a lone viewer stores nothing of a short visit, and of a long one no more than half of its quota", async (t) => {
+  const { visit, play } = await openMappedStage(t, video(20));
+  const viewer = await visit(`data-quota-bytes="${8 * SIZE}"`);
+  await play(viewer, upTo(12));
+  assert.deepEqual(await viewer.page.evaluate("indexedDB.databases()"), []);
+  await play(viewer, upTo(20).slice(12));
+  await waitFor(async () => (await indexEntries(viewer)).length >= 4);
+  assert.deepEqual(
+    (await indexEntries(viewer)).map(({ place }) => place.file),
+    ["0.ts", "1.ts", "2.ts", "3.ts"],
+  );
+});
 
 for (const [attributes, cacheControl] of [['data-store="memory"'], ['data-upload="false"'], ["", "private"]])
-  fullTest(`with ${attributes || cacheControl}, a lone viewer stores nothing`, async (t) => {
-    const { visit, play } = await openMappedStage(t, video(24), { cacheControl });
+  test(`with ${attributes || cacheControl}, a lone viewer stores nothing`, async (t) => {
+    const { visit, play } = await openMappedStage(t, video(20), { cacheControl });
     const viewer = await visit(attributes);
-    await play(viewer, upTo(24));
+    await play(viewer, upTo(20));
     assert.deepEqual(await viewer.page.evaluate("indexedDB.databases()"), []);
   });

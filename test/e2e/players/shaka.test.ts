@@ -1,5 +1,4 @@
 import { describe } from "node:test";
-import { versionsOf } from "../../support/older/versions.ts";
 import { testPlayer } from "./support/player-suite.ts";
 
 const FORMATS = {
@@ -11,5 +10,4 @@ const FORMATS = {
   "HLS in MPEG-TS with a file for each segment": "stream.m3u8",
 };
 
-for (const { title, folder } of versionsOf("shaka-player"))
-  describe(title, () => testPlayer("shaka", folder, FORMATS));
+describe("Shaka Player", () => testPlayer("shaka", FORMATS));

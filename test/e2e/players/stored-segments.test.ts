@@ -7,6 +7,7 @@ import { waitFor } from "../../support/wait-for.ts";
 import { clearHttpCache, indexEntries, records, reloadWithStore } from "./support/browser-storage.ts";
 import { complaints } from "./support/cdn-stage.ts";
 import { numberedSegments, openMappedStage } from "./support/mapped-stage.ts";
+import { untilReceived } from "./support/peer-bytes.ts";
 
 const SIZE = 300_000;
 const SIZES = [SIZE, SIZE, SIZE, SIZE];
@@ -18,8 +19,8 @@ async function twoViewers(t: TestContext, cacheControl?: string) {
   const [alice, bob] = [await stage.visit(), await stage.visit()];
   await stage.play(alice, [0, ...SHARED], 0);
   await stage.join(bob);
-  await stage.play(bob, SHARED);
-  await waitForStats(bob, ({ peerBytes }) => peerBytes === SHARED.length * SIZE);
+  await stage.playFromPeers(bob, SHARED);
+  await untilReceived(bob, SHARED.length * SIZE);
   await waitFor(async () => (await records(bob)).length === SIZES.length);
   await waitFor(async () => (await indexEntries(bob)).length === SIZES.length);
   stage.downloads();
@@ -29,7 +30,7 @@ async function twoViewers(t: TestContext, cacheControl?: string) {
 fullTest(
   "a segment is one record, and is not downloaded again after a seek or a reload, with or without a peer",
   async (t) => {
-    const { alice, bob, play, downloads, visit, join } = await twoViewers(t);
+    const { alice, bob, play, playFromPeers, downloads, visit, join } = await twoViewers(t);
     assert.ok((await records(bob)).every((key) => key.startsWith(SEGMENT)));
     for (const viewer of [alice, bob]) await play(viewer, [0, ...SHARED], 0);
     await alice.page.close();
@@ -44,8 +45,8 @@ fullTest(
     await play(bob, [0], 0);
     const carol = await visit();
     await join(carol);
-    await play(carol, SHARED);
-    await waitForStats(carol, ({ peerBytes }) => peerBytes === SHARED.length * SIZE);
+    await playFromPeers(carol, SHARED);
+    await untilReceived(carol, SHARED.length * SIZE);
     assert.deepEqual([downloads(), complaints(bob, carol)], [[0], []]);
 
     await bob.page.evaluate("Rivulet.forget()");
@@ -55,14 +56,14 @@ fullTest(
 );
 
 fullTest("a paused viewer seeds again after the tab was frozen", async (t) => {
-  const { alice, bob, play, downloads, visit, join } = await twoViewers(t);
+  const { alice, bob, playFromPeers, downloads, visit, join } = await twoViewers(t);
   await alice.page.close();
   const session = await bob.page.createCDPSession();
   for (const state of ["frozen", "active"] as const)
     await session.send("Page.setWebLifecycleState", { state });
   const carol = await visit();
   await join(carol);
-  await play(carol, SHARED);
+  await playFromPeers(carol, SHARED);
   assert.deepEqual(downloads(), [0]);
 });
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { stats, waitForStats } from "../../support/pages/visit.ts";
+import { waitForStats } from "../../support/pages/visit.ts";
 import { numberedSegments, openMappedStage } from "./support/mapped-stage.ts";
+import { untilReceived } from "./support/peer-bytes.ts";
 
 /** Notes the type of each signaling message that the page sends, or of the SDP that it carries. */
 const NOTE_SIGNALING = `{
@@ -26,8 +27,8 @@ test("a viewer gets from its first announce to its first chunk in a fixed number
   await stage.play(second, [0], 0);
   await stage.play(second, [1]);
   await waitForStats(second, ({ peers }) => peers.length > 0);
-  await stage.play(second, [2]);
-  assert.ok((await stats(second)).peerBytes > 0);
+  await stage.playFromPeers(second, [2]);
+  await untilReceived(second);
 
   const scripts = new Set(stage.site.log.requests().map(({ path }) => path));
   // A page loads this one if its first frame comes before its first peer, and no connection waits for it.

@@ -53,6 +53,7 @@ const nameOf = (url: string) => url.replace(/^.*\//, "");
 
 for (const { title, folder } of versionsOf("video.js"))
   describe(title, () => {
+    const isCurrent = title === "video.js";
     const is7 = title.includes(" 7.");
     const mounts = { "/video.js/": fileURLToPath(folder) };
     const openShort = async (t: TestContext, code: string) => {
@@ -60,11 +61,10 @@ for (const { title, folder } of versionsOf("video.js"))
       return { stage, viewer: await stage.visit(recording(code)) };
     };
 
-    for (const playlist of casesOf(["master.m3u8", "index.mpd"]))
-      it(`a second viewer gets 80 % of ${playlist} from the first, with the script tag and a CDN`, async (t) => {
+    for (const playlist of isCurrent ? casesOf(["master.m3u8", "index.mpd"]) : ["master.m3u8"])
+      it(`a second viewer gets segments of ${playlist} from the first, with the script tag and a CDN`, async (t) => {
         const stage = await openCdnStage(t, { mounts });
-        const own = `<script>videojs.Vhs.GOAL_BUFFER_LENGTH = 60;
-          videojs(document.querySelector("video"), { preload: "auto" }).src(${cdn(playlist)})</script>`;
+        const own = `<script>videojs(document.querySelector("video"), { preload: "auto" }).src(${cdn(playlist)})</script>`;
         const page = `<video></video>${exampleOf("Video.js", "html")}${own}`;
         assert.deepEqual(complaints(...(await assertShared(t, stage, () => stage.visit(page)))), []);
       });
@@ -113,6 +113,9 @@ for (const { title, folder } of versionsOf("video.js"))
         assert.match(complaints(viewer).join(), /accept-language/);
       },
     );
+
+    // Older versions differ in how a source begins, and in their hooks.
+    if (!isCurrent) return;
 
     fullTest("ABR gets Rivulet's bandwidth, whatever a segment took", async (t) => {
       const line = "source.line = { bytesPerSecond: 123_000, firstByteMs: 0 };";

@@ -57,7 +57,6 @@ export async function openAppStage(t: TestContext) {
   const server = await runningServer(t, { originMap: [`${cdn.url}/video/=${folder}`] });
   const stage = await openStage({ sizes: {}, signaling: false });
   t.after(() => stage.close());
-  const mediaBytes = Object.values(media).reduce((sum, bytes) => sum + bytes.length, 0);
 
   async function open(url: string): Promise<AppViewer> {
     const viewer = await stage.open("/blank.html");
@@ -98,16 +97,9 @@ export async function openAppStage(t: TestContext) {
       return `${site.url}/index.html`;
     },
 
-    /** Lets a viewer load the whole video, and asserts that the CDN sent at most a fifth of it. */
-    async assertSaves(viewer: () => Promise<AppViewer>): Promise<AppViewer> {
-      cdn.log.reset();
-      const hasPeer = async (one: AppViewer) => (await one.connections()).peers > 0;
-      const second = await watchWithPeer({ faults: cdn.faults, folder: "/video/" }, viewer, hasPeer);
-      const sent = cdn.log.bytes();
-      t.diagnostic(`the CDN sent ${sent} of ${mediaBytes} bytes again`);
-      assert.ok(sent <= 0.2 * mediaBytes, `the CDN sent ${sent} of ${mediaBytes} bytes again`);
-      return second;
-    },
+    /** Lets a viewer load the whole video, whose ending the CDN does not send. */
+    assertSaves: (viewer: () => Promise<AppViewer>): Promise<AppViewer> =>
+      watchWithPeer(cdn, viewer, async (one) => (await one.connections()).peers > 0),
   };
 }
 

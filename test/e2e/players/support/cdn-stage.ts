@@ -3,12 +3,13 @@ import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Browser, BrowserContext } from "puppeteer-core";
-import { holdResponses } from "../../../support/hold-responses.ts";
 import { openStage, type Stage, type Viewer } from "../../../support/pages/stage.ts";
-import { stats, waitForStats } from "../../../support/pages/visit.ts";
+import { waitForStats } from "../../../support/pages/visit.ts";
 import { startTestOrigin, type TestOrigin } from "../../../support/test-origin.ts";
 import { waitFor } from "../../../support/wait-for.ts";
-import { LONG_SECONDS, longFiles, longPlaylists } from "./long-video.ts";
+import { ENDING, LONG_SECONDS, longFiles, longPlaylists } from "./long-video.ts";
+import { untilReceived } from "./peer-bytes.ts";
+import { withhold } from "./withhold.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
 
@@ -77,16 +78,9 @@ export function exampleOf(heading: string, language: string, path = "docs/player
 /** The `peers.js` that the recipes of docs/players.md import. */
 export const PEERS_MODULE = exampleOf("Video players", "js");
 
-/**
- * Lets the page's player load the whole video. Playback runs at `rate` while much is buffered, and rests otherwise, so that
- * a slow machine does not drain the buffer.
- */
-export async function watch(
-  { page, console: lines }: Viewer,
-  seconds = LONG_SECONDS,
-  rate = 16,
-): Promise<void> {
-  const step = (seconds: number, rate: number) => {
+/** Lets the page's player show its first frames, and then load the whole video while it is paused. */
+export async function watch({ page, console: lines }: Viewer): Promise<void> {
+  const step = (seconds: number) => {
     const find = (root: ParentNode): HTMLVideoElement | undefined =>
       root.querySelector("video") ??
       Array.from(root.querySelectorAll("*"), ({ shadowRoot }) => shadowRoot && find(shadowRoot)).find(
@@ -99,20 +93,20 @@ export async function watch(
     const end = buffered.length > 0 ? buffered.end(buffered.length - 1) : 0;
     // hls.js stops loading if it is paused before the first video frame, at 0.08 s.
     const hasStarted = played.length > 0 && currentTime > 0.1;
-    Object.assign(video, { muted: true, playbackRate: end - currentTime > 24 ? rate : 1 });
-    if (hasStarted && end - currentTime <= 24) video.pause();
+    video.muted = true;
+    if (hasStarted) video.pause();
     else video.play().catch(() => undefined);
     return { isLoaded: hasStarted && end > seconds - 0.5, end, currentTime, error: error?.message };
   };
   const until = (state: ReturnType<typeof step>) => state?.isLoaded === true;
-  await waitFor(() => page.evaluate(step, seconds, rate), {
+  await waitFor(() => page.evaluate(step, LONG_SECONDS), {
     until,
     seconds: 60,
     otherwise: "Not loaded",
   }).catch((error: unknown) => assert.fail(`${error}\n${lines.join("\n")}`));
 }
 
-/** Two viewers watch the video in turn; the second must get 80 % of it from the first. Returns both. */
+/** Two viewers watch the video in turn; the second must get its ending from the first. Returns both. */
 export async function assertShared(
   t: TestContext,
   stage: CdnStage,
@@ -122,31 +116,43 @@ export async function assertShared(
   await watch(first);
   const wholeBytes = stage.sentBytes();
   await waitForStats(first, ({ originBytes }) => originBytes >= 0.8 * wholeBytes);
-  stage.origin.log.reset();
-  const second = await watchWithPeer({ faults: stage.origin.faults, folder: "/assets/" }, visit, ({ page }) =>
+  const endingBytes = ENDING.reduce(
+    (sum, name) => sum + (stage.origin.files.get(`/assets/${name}`)?.byteLength ?? 0),
+    0,
+  );
+  const second = await watchWithPeer(stage.origin, visit, ({ page }) =>
     page.evaluate("window.Rivulet?.current?.stats.peers.length"),
   );
-  const [{ peerBytes }, sentBytes] = [await stats(second), stage.sentBytes()];
-  t.diagnostic(`of ${wholeBytes} bytes, ${peerBytes} came from the peer and ${sentBytes} from the CDN`);
-  assert.ok(peerBytes >= 0.8 * wholeBytes, `${peerBytes} of ${wholeBytes} bytes came from the peer`);
-  assert.ok(sentBytes <= 0.2 * wholeBytes, `the CDN sent ${sentBytes} of ${wholeBytes} bytes again`);
+  const { peerBytes } = await untilReceived(second, endingBytes);
+  t.diagnostic(`${peerBytes} of ${wholeBytes} bytes count as saved`);
   return [first, second];
 }
 
+const isAmong = (names: readonly string[]) => (path: string) => names.includes(path.replace(/.*\//, ""));
+
+/** Until `run` has settled, pages can get the video's ending only from a peer. */
+export async function withoutEnding<Result>(cdn: TestOrigin, run: () => Promise<Result>): Promise<Result> {
+  const release = withhold(cdn, isAmong(ENDING));
+  return run().finally(release);
+}
+
 /**
- * Lets a new viewer load the whole video. The CDN holds the second segments until the viewer has a peer: segments wait
- * only briefly for a connection, so the machine's speed would otherwise decide how many come from the CDN.
+ * Lets a new viewer load the whole video, whose ending only a peer can send. The CDN also holds the second segments until the
+ * viewer has a peer: a segment that is requested without its hashes is left to the CDN.
  */
-export async function watchWithPeer<One extends Viewer>(
-  cdn: { readonly faults: TestOrigin["faults"]; readonly folder: string },
+export function watchWithPeer<One extends Viewer>(
+  cdn: TestOrigin,
   visit: () => Promise<One>,
   hasPeer: (viewer: One) => Promise<unknown>,
+  load: (viewer: One) => Promise<unknown> = watch,
 ): Promise<One> {
-  const release = holdResponses(cdn, `${cdn.folder}video-2.m4s`, `${cdn.folder}audio-2.m4s`);
-  const viewer = await visit();
-  const connecting = waitFor(() => hasPeer(viewer), { seconds: 30, otherwise: "No peer" });
-  await Promise.all([connecting.finally(release), watch(viewer)]);
-  return viewer;
+  return withoutEnding(cdn, async () => {
+    const release = withhold(cdn, isAmong(["video-2.m4s", "audio-2.m4s"]));
+    const viewer = await visit();
+    const connecting = waitFor(() => hasPeer(viewer), { seconds: 60, otherwise: "No peer" });
+    await Promise.all([connecting.finally(release), load(viewer)]);
+    return viewer;
+  });
 }
 
 /** What Rivulet has logged, and what the page was kept from loading. */

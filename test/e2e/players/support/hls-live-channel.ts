@@ -8,9 +8,8 @@ import { LiveChannel } from "../../../support/live-channel.ts";
 import type { TestOrigin } from "../../../support/test-origin.ts";
 import { SEGMENT_SECONDS, tsPlaylist, tsSegment } from "./hls-segments.ts";
 
-const WINDOW_SEGMENTS = 4;
 /** The manifest lists segments for some time after they have left the playlist: somebody may still play them. */
-const LISTED_SEGMENTS = 3 * WINDOW_SEGMENTS;
+const LISTED_WINDOWS = 3;
 
 /** A live packager with its `rivulet manifest --watch`. */
 export interface HlsChannel {
@@ -27,8 +26,11 @@ export async function startHlsChannel(options: {
   readonly folder: string;
   /** How much later than the playlist the manifest comes, ms. */
   readonly manifestDelayMs: number;
+  readonly windowSegments?: number;
+  /** False: it goes on only by `channel.add`. */
+  readonly isPaced?: boolean;
 }): Promise<HlsChannel> {
-  const { origin, folder, manifestDelayMs } = options;
+  const { origin, folder, manifestDelayMs, windowSegments = 4, isPaced = true } = options;
   const stream = toBase64Url(randomBytes(STREAM_ID_BYTES));
   const write = (name: string, bytes: Uint8Array) => void origin.files.set(`${folder}/${name}`, bytes);
   let listed: Resource[] = [];
@@ -43,7 +45,7 @@ export async function startHlsChannel(options: {
   const late = new Set<ReturnType<typeof setTimeout>>();
   const channel = new LiveChannel({
     segmentSeconds: SEGMENT_SECONDS,
-    windowSegments: WINDOW_SEGMENTS,
+    windowSegments,
     async segment(number) {
       const segment = { name: `live-${number}.ts`, bytes: tsSegment(number) };
       const resource = {
@@ -51,7 +53,7 @@ export async function startHlsChannel(options: {
         firstPiece: nextPiece,
       };
       nextPiece += pieceCount(resource);
-      listed = [...listed, resource].slice(-LISTED_SEGMENTS);
+      listed = [...listed, resource].slice(-LISTED_WINDOWS * windowSegments);
       return segment;
     },
     playlist: (names, first) => tsPlaylist(names, { first, ended: false }),
@@ -62,7 +64,7 @@ export async function startHlsChannel(options: {
       else late.add(setTimeout(writeManifest, manifestDelayMs));
     },
   });
-  await channel.start();
+  await (isPaced ? channel.start() : channel.add(windowSegments));
   return {
     playlist: `${folder}/index.m3u8`,
     manifest: `${folder}/rivulet.json`,

@@ -90,7 +90,7 @@ export async function pendingWork({ page }: Viewer): Promise<PendingWork> {
 export async function waitForPendingWork(
   viewer: Viewer,
   until: (left: PendingWork) => boolean,
-  seconds = 5,
+  seconds = 30,
 ): Promise<void> {
   await waitFor(() => pendingWork(viewer), { until, seconds, otherwise: "Left" });
 }

@@ -10,8 +10,6 @@ import { waitFor } from "../../../support/wait-for.ts";
 import type { HlsPlayback, ShowingOptions, ShowingReport } from "./hls-page.ts";
 
 export interface HlsStageOptions extends Omit<StageOptions, "sizes" | "files"> {
-  /** Where the package of hls.js is, when it is not the project's own. */
-  readonly hls?: URL;
   /** What the manifest lists at `/assets/`. */
   readonly media?: Readonly<Record<string, Uint8Array>>;
   /** Sizes of further files that it lists; the bytes are pseudo-random. */
@@ -39,11 +37,11 @@ interface PlayerWindow {
 declare const window: PlayerWindow;
 
 export async function openHlsStage(options: HlsStageOptions): Promise<HlsStage> {
-  const { hls = HLS, media = {}, sizes = {}, playlists = {}, ...rest } = options;
+  const { media = {}, sizes = {}, playlists = {}, ...rest } = options;
   const stage = await openStage({ sizes, files: media, ...rest });
   const put = (path: string, text: string) => stage.origin.files.set(path, new TextEncoder().encode(text));
   for (const [name, text] of Object.entries(playlists)) put(`/assets/${name}`, text);
-  stage.origin.files.set("/hls.min.js", readFileSync(new URL("dist/hls.min.js", hls)));
+  stage.origin.files.set("/hls.min.js", readFileSync(new URL("dist/hls.min.js", HLS)));
   put("/video.js", await bundlePage(new URL("hls-page.ts", import.meta.url), BUILT));
   put(
     "/video.html",
@@ -155,9 +153,4 @@ export function assertRightBytes(stage: HlsStage, { url, start, end, bytes, sha2
 /** The length of some of the stage's media together, bytes. */
 export function mediaBytes(stage: HlsStage, names: readonly string[]): number {
   return names.reduce((sum, name) => sum + (stage.media[name]?.byteLength ?? 0), 0);
-}
-
-/** Bytes of these media that the origin has sent. */
-export function mediaBytesSent(stage: HlsStage, names: readonly string[]): number {
-  return names.reduce((sum, name) => sum + stage.origin.log.bytes(`/assets/${name}`), 0);
 }

@@ -2,7 +2,6 @@ import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { program } from "../../../../scripts/setup/programs.mjs";
 import { freePort } from "../../../support/free-port.ts";
@@ -51,23 +50,30 @@ export const NGINX_RTMP: LiveServer = {
 };
 
 /** Noise does not compress. 2 Mbit/s, with audio and a keyframe every 2 s. */
-const ENCODING =
-  `-f lavfi -i testsrc2=size=320x180:rate=25,noise=alls=60:allf=t -f lavfi -i sine -t 150 -c:v libx264
+const ENCODING = `-f lavfi -i testsrc2=size=320x180:rate=25,noise=alls=60:allf=t -f lavfi -i sine -c:v libx264
   -preset ultrafast -pix_fmt yuv420p -g 50 -b:v 2M -maxrate 2M -bufsize 1M -c:a aac -b:a 96k`.split(/\s+/);
 
-/** Starts the server, and feeds it with ffmpeg until the test ends. Resolves with the playlist's URL once a player can start. */
-export async function broadcast(t: TestContext, { path, configure }: LiveServer): Promise<string> {
+/**
+ * Starts the server, and feeds it a clip in a loop until its owner, such as a test, ends. Resolves with the playlist's URL once
+ * a player can start.
+ */
+export async function broadcast(
+  owner: { after(stop: () => Promise<unknown>): unknown },
+  { path, configure }: LiveServer,
+  clipSeconds = 8,
+): Promise<string> {
   const rtmp = await freePort();
   const server = await ProxyProcess.start({
     protocol: "http",
     configure: (folder, http) => configure(folder, { http, rtmp }),
   });
   let stopEncoder = async (): Promise<void> => {};
-  t.after(() => stopEncoder().then(() => server.stop()));
+  owner.after(() => stopEncoder().then(() => server.stop()));
   const clip = join(server.folder, "clip.flv");
-  await promisify(execFile)(program("ffmpeg"), ["-v", "error", ...ENCODING, clip]);
+  await promisify(execFile)(program("ffmpeg"), ["-v", "error", ...ENCODING, "-t", `${clipSeconds}`, clip]);
   const target = `rtmp://127.0.0.1:${rtmp}/live/show`;
-  const encoder = spawn(program("ffmpeg"), ["-re", "-i", clip, "-c", "copy", "-f", "flv", target], {
+  const input = ["-re", "-stream_loop", "-1", "-i", clip];
+  const encoder = spawn(program("ffmpeg"), [...input, "-c", "copy", "-f", "flv", target], {
     stdio: "ignore",
   });
   stopEncoder = async () => {

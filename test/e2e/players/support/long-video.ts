@@ -1,27 +1,36 @@
-import { isFull } from "../../../support/full.ts";
 import { audio, type IndexedTrack, master, mpd, playlist, video } from "./player-page-media.ts";
 
-/** The first segments come from the origin, and more of them on a busy machine. */
-const SEGMENTS = isFull ? 60 : 30;
+/** They fit into a player's default buffer of 30 s, so it loads them all without playing. */
+const SEGMENTS = 14;
 const SEGMENT_SECONDS = 2;
 export const LONG_SECONDS = SEGMENTS * SEGMENT_SECONDS;
 
-/** The short video, repeated. Every segment has its own timestamps, and so its own hash. */
-export function longFiles(): Record<string, Uint8Array> {
+/** The last six segments of each track. The ones before them leave the manifest service time to hash these. */
+export const ENDING = ["video", "audio"].flatMap((name) =>
+  Array.from({ length: 6 }, (_, back) => `${name}-${SEGMENTS - back}.m4s`),
+);
+
+/** The bytes of `ENDING` among these files. */
+export function endingBytes(files: Readonly<Record<string, Uint8Array>> = longFiles()): number {
+  return ENDING.reduce((sum, name) => sum + (files[name]?.byteLength ?? 0), 0);
+}
+
+/** The short video, repeated. No piece occurs twice, so a viewer takes none from its own store. */
+export function longFiles(segments = SEGMENTS): Record<string, Uint8Array> {
   const files: Record<string, Uint8Array> = {};
   for (const [name, track] of Object.entries({ video, audio })) {
     files[`${name}-head.mp4`] = track.cut(track.head);
-    for (let index = 0; index < SEGMENTS; index++)
+    for (let index = 0; index < segments; index++)
       files[`${name}-${index + 1}.m4s`] = segmentAt(track, index);
   }
   return files;
 }
 
-export function longPlaylists(): Record<string, string> {
+export function longPlaylists(segments = SEGMENTS): Record<string, string> {
   const media = (name: string) =>
     playlist(
       `"${name}-head.mp4"`,
-      Array.from({ length: SEGMENTS }, (_, index) => `${name}-${index + 1}.m4s`),
+      Array.from({ length: segments }, (_, index) => `${name}-${index + 1}.m4s`),
     );
   const template = (name: string) =>
     `<SegmentTemplate initialization="${name}-head.mp4" media="${name}-$Number$.m4s" startNumber="1" duration="${SEGMENT_SECONDS}" timescale="1"/>`;
@@ -29,7 +38,7 @@ export function longPlaylists(): Record<string, string> {
     "master.m3u8": master("long"),
     "long-video.m3u8": media("video"),
     "long-audio.m3u8": media("audio"),
-    "index.mpd": mpd(template, LONG_SECONDS),
+    "index.mpd": mpd(template, segments * SEGMENT_SECONDS),
   };
 }
 
@@ -44,5 +53,6 @@ function segmentAt(track: IndexedTrack, index: number): Uint8Array {
   const at = segment.indexOf("tfdt") + 8;
   const laterBy = (index - (index % loop)) * SEGMENT_SECONDS * timescale;
   segment.writeBigUint64BE(segment.readBigUint64BE(at) + BigInt(laterBy), at);
-  return segment;
+  // The timestamp makes the first piece unique, and a `free` box the last.
+  return Buffer.concat([segment, Buffer.from(`\0\0\0\x0cfree${String(index).padStart(4)}`)]);
 }

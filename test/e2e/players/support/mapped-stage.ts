@@ -10,6 +10,7 @@ import { waitForStats } from "../../../support/pages/visit.ts";
 import { runningServer } from "../../../support/signaling/running-server.ts";
 import { startTestOrigin } from "../../../support/test-origin.ts";
 import { openCdnStage } from "./cdn-stage.ts";
+import { withhold } from "./withhold.ts";
 
 /** Segments `0.ts`, `1.ts` and so on, which have no piece in common. */
 export function numberedSegments(sizes: readonly number[], version = ""): Uint8Array[] {
@@ -72,6 +73,11 @@ export async function openMappedStage(
     publish,
     request,
     play,
+    /** As `play`, while the CDN sends pages none of these segments. */
+    async playFromPeers(viewer: Viewer, numbers: readonly number[]): Promise<void> {
+      const release = withhold(cdn, (path) => numbers.some((number) => path === `/video/${number}.ts`));
+      await play(viewer, numbers).finally(release);
+    },
     visit: (attributes = "", script = "/rivulet.js", browser?: Browser | BrowserContext) =>
       stage.visit(`<script src="${script}" data-signal="${server.url}" ${attributes}></script>`, browser),
     /** Loads a segment from the origin, and waits for a peer. */

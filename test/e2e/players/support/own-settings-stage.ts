@@ -1,7 +1,9 @@
 import { readFileSync } from "node:fs";
 import type { RivuletStats } from "#sdk/entries/index.ts";
+import { holdResponses } from "../../../support/hold-responses.ts";
 import { openStage, type Viewer } from "../../../support/pages/stage.ts";
-import { stats } from "../../../support/pages/visit.ts";
+import { fetchAll, stats } from "../../../support/pages/visit.ts";
+import { untilReceived } from "./peer-bytes.ts";
 import { mediaFiles, mediaPlaylists } from "./player-page-media.ts";
 
 /** How a page makes each player. */
@@ -83,11 +85,14 @@ export interface Watched {
 
 declare const window: Window & { readonly watched: Promise<Pick<Watched, "ended" | "errors" | "heard">> };
 
+const LATER_SEGMENTS = [2, 3, 4].flatMap((number) => [`video-${number}.m4s`, `audio-${number}.m4s`]);
+
 export const MODULES = new URL("../../../../node_modules/", import.meta.url);
 
 /** A site whose pages set their players up in ways of their own, and one viewer who has the video and stays. */
 export async function openOwnSettingsStage() {
-  const stage = await openStage({ sizes: {}, files: mediaFiles(), latencyMs: 20 });
+  const files = mediaFiles();
+  const stage = await openStage({ sizes: {}, files });
   const put = (path: string, text: string) => stage.origin.files.set(path, new TextEncoder().encode(text));
   for (const [name, text] of Object.entries(mediaPlaylists())) put(`/assets/${name}`, text);
   const asked: AskedSegment[] = [];
@@ -96,7 +101,7 @@ export async function openOwnSettingsStage() {
   });
   let pages = 0;
 
-  const open = async (kind: PlayerKind, own: OwnCode, { afterPeers = true } = {}): Promise<Viewer> => {
+  const open = async (kind: PlayerKind, own: OwnCode): Promise<Viewer> => {
     const { script, source, tags, make } = PLAYERS[kind];
     const [, file = ""] = /^[^/]+\/(.*)/.exec(script) ?? [];
     const path = `/${kind}-${++pages}`;
@@ -119,11 +124,10 @@ const pause = () => new Promise((resolve) => setTimeout(resolve, 50));
 const isLoaded = () => video.buffered.length > 0 && video.buffered.end(video.buffered.length - 1) > video.duration - 1;
 window.watched = (async () => {
   await Rivulet.current.ready;
-  while (${afterPeers} && Rivulet.current.stats.peers.length === 0) await pause();
+  while (Rivulet.current.stats.peers.length === 0) await pause();
   ${make(own)}
-  // At four times the speed a segment is due too soon to wait for a peer, so the video is loaded first.
   while (!isLoaded() && errors.length === 0) await pause();
-  video.playbackRate = 4;
+  video.playbackRate = 8;
   video.play();
   while (!video.ended && errors.length === 0) await pause();
   return { ended: video.ended, errors, heard };
@@ -132,22 +136,33 @@ window.watched = (async () => {
     );
     return stage.open(`${path}.html`);
   };
-  const seen = (viewer: Viewer) => viewer.page.evaluate(() => window.watched);
 
-  const first = await open("hls", {}, { afterPeers: false });
-  const { errors } = await seen(first);
-  if (errors.length > 0) throw new Error(`The first viewer: ${errors}`);
+  const seeder = await stage.open("/bench.html");
+  await seeder.page.evaluate("Rivulet.current.ready");
+  await fetchAll(seeder, LATER_SEGMENTS);
+
+  /** `peerBytes`: what the other viewer must send. */
+  async function watch(kind: PlayerKind, own: OwnCode, peerBytes = 0): Promise<Watched> {
+    asked.length = 0;
+    const viewer = await open(kind, own);
+    try {
+      const watched = await viewer.page.evaluate(() => window.watched);
+      if (watched.errors.length === 0) await untilReceived(viewer, peerBytes);
+      return { ...watched, asked: [...asked], stats: await stats(viewer), console: viewer.console };
+    } finally {
+      await viewer.close();
+    }
+  }
 
   return {
     close: () => stage.close(),
     /** Has a new viewer watch the video to its end. */
-    async watch(kind: PlayerKind, own: OwnCode): Promise<Watched> {
-      asked.length = 0;
-      const viewer = await open(kind, own);
-      const watched = await seen(viewer);
-      const result = { ...watched, asked: [...asked], stats: await stats(viewer), console: viewer.console };
-      await viewer.close();
-      return result;
+    watch: (kind: PlayerKind, own: OwnCode) => watch(kind, own),
+    /** As `watch`, but all segments after the first ones must come from the other viewer. */
+    watchFromPeer(kind: PlayerKind, own: OwnCode): Promise<Watched> {
+      holdResponses(stage.origin, ...LATER_SEGMENTS.map((name) => `/assets/${name}`));
+      const bytes = LATER_SEGMENTS.reduce((sum, name) => sum + (files[name]?.byteLength ?? 0), 0);
+      return watch(kind, own, bytes).finally(() => stage.origin.faults.clear());
     },
   };
 }

@@ -8,7 +8,10 @@ declare const window: Window & { readonly dashjs: typeof dashjs };
 servePlayer(async (playlist, rivulet, { video, errors, loads, liveDelay }) => {
   const player = window.dashjs.MediaPlayer().create();
   const detach = rivulet && rivuletDash(player, rivulet);
-  player.updateSettings({ debug: { logLevel: 0 } });
+  player.updateSettings({
+    debug: { logLevel: 0 },
+    streaming: { buffer: { bufferTimeDefault: 60, bufferTimeAtTopQuality: 60 } },
+  });
   if (liveDelay) player.updateSettings({ streaming: { delay: { liveDelay } } });
   player.on("error", (event: { error?: unknown }) => errors.push(JSON.stringify(event.error)));
   player.addResponseInterceptor(async (response) => {

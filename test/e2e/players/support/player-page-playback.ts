@@ -24,7 +24,7 @@ export type MakePlayer = (
 
 /** Leaves `window.playback` for the tests. */
 export function servePlayer(makePlayer: MakePlayer): void {
-  const open = async (playlist: string, { withRivulet = true, rate = 1, liveDelay }: PlayOptions) => {
+  const open = async (playlist: string, { withRivulet = true, liveDelay }: PlayOptions) => {
     const { current } = window.Rivulet;
     if (!current) throw new Error("The script tag made no instance.");
     await current.ready;
@@ -33,28 +33,28 @@ export function servePlayer(makePlayer: MakePlayer): void {
     document.body.append(video);
     const state: PlayerState = { video, errors: [], loads: [], liveDelay };
     video.addEventListener("error", () => state.errors.push(`element: ${video.error?.message}`));
-    video.addEventListener("loadeddata", () => {
-      video.playbackRate = rate;
-      video.play().catch((error: unknown) => state.errors.push(String(error)));
-    });
     const stop = await makePlayer(playlist, withRivulet ? current : undefined, state);
     return { state, stop };
   };
   let started: { readonly stop: () => Promise<void> } | undefined;
   window.playback = {
     async play(playlist, options) {
-      const { state } = await open(playlist, options);
-      const { video, errors, loads } = state;
-      // A player that takes a busy machine for a stall pauses and plays to break it, and may be left paused with all of
-      // the video in its buffer: a viewer presses play.
-      video.addEventListener("pause", () => {
-        if (!video.ended) video.play().catch(() => undefined);
-      });
-      let moved = { to: -1, at: performance.now() };
-      while (!video.ended && errors.length === 0) {
-        await new Promise((resolve) => setTimeout(resolve, 50));
-        if (video.currentTime !== moved.to) moved = { to: video.currentTime, at: performance.now() };
-        if (performance.now() > moved.at + STILL_MS) errors.push(stoodStill(video));
+      const { video, errors, loads } = (await open(playlist, options)).state;
+      const until = async (isDone: () => boolean) => {
+        for (let turn = 0; !isDone() && errors.length === 0; turn++) {
+          if (turn > MAX_TURNS) errors.push(stoodStill(video));
+          await new Promise((resolve) => setTimeout(resolve, 50));
+        }
+      };
+      await until(() => isLoaded(video));
+      if (!options.onlyLoads && errors.length === 0) {
+        if (video.duration > PLAYED_SECONDS + 1) video.currentTime = video.duration - PLAYED_SECONDS;
+        video.playbackRate = 8;
+        // A player that takes a busy machine for a stall may be left paused.
+        await until(() => {
+          if (video.paused && !video.ended) video.play().catch(() => undefined);
+          return video.ended;
+        });
       }
       return { ended: video.ended, currentTime: video.currentTime, duration: video.duration, errors, loads };
     },
@@ -70,8 +70,14 @@ export function servePlayer(makePlayer: MakePlayer): void {
   };
 }
 
-/** Playback that does not move for so long has stopped for good. */
-const STILL_MS = 15_000;
+/** A minute of polling: the player has stopped for good. */
+const MAX_TURNS = 1200;
+/** Of a longer video, only the end is decoded. */
+const PLAYED_SECONDS = 8;
+
+function isLoaded({ buffered, duration }: HTMLVideoElement): boolean {
+  return buffered.length > 0 && buffered.end(buffered.length - 1) > duration - 0.5;
+}
 
 function stoodStill({ currentTime, paused, readyState, buffered }: HTMLVideoElement): string {
   const ranges = Array.from({ length: buffered.length }, (_, i) => [buffered.start(i), buffered.end(i)]);

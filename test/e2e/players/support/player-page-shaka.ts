@@ -9,6 +9,7 @@ servePlayer(async (playlist, rivulet, { video, errors, loads, liveDelay }) => {
   const { Player, net } = window.shaka;
   const player = new Player();
   await player.attach(video);
+  player.configure({ streaming: { bufferingGoal: 60, retryParameters: { maxAttempts: 10 } } });
   if (liveDelay)
     player.configure({
       manifest: { defaultPresentationDelay: liveDelay, dash: { ignoreSuggestedPresentationDelay: true } },

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
-import type { Page } from "puppeteer-core";
 import { bundlePage } from "../../../support/pages/bundle-page.ts";
 import { openStage, type Stage, type StageOptions, type Viewer } from "../../../support/pages/stage.ts";
 import { mediaFiles, mediaPlaylists } from "./player-page-media.ts";
@@ -9,9 +8,9 @@ import { mediaFiles, mediaPlaylists } from "./player-page-media.ts";
 export type PlayerName = "shaka" | "dash";
 
 /** What a page without a bundler loads of each player's package. */
-const BUILDS: Readonly<Record<PlayerName, string>> = {
-  shaka: "dist/shaka-player.compiled.js",
-  dash: "dist/modern/umd/dash.all.min.js",
+export const BUILDS: Readonly<Record<PlayerName, string>> = {
+  shaka: "shaka-player/dist/shaka-player.compiled.js",
+  dash: "dashjs/dist/modern/umd/dash.all.min.js",
 };
 
 /** A video's stage, and its files as they are at the origin. */
@@ -39,17 +38,17 @@ export interface Played {
 export interface PlayOptions {
   /** False: as if the page had no Rivulet. */
   readonly withRivulet?: boolean;
-  /** How fast, 1 as a viewer would watch it. */
-  readonly rate?: number;
+  /** The video is not played once it is loaded. */
+  readonly onlyLoads?: boolean;
   /** How far behind the live edge, seconds. */
   readonly liveDelay?: number;
 }
 
 /** What the pages leave on their `window` for the tests. */
 export interface PlaybackApi {
-  /** Plays a video to its end in a new player, or to an error. */
+  /** Loads a video in a new player, and plays it to its end, or to an error. */
   play(playlist: string, options: PlayOptions): Promise<Played>;
-  /** Makes a new player and starts it. */
+  /** Makes a new player, which loads while it is paused. */
   start(playlist: string, options: PlayOptions): Promise<void>;
   seek(seconds: number): Promise<void>;
   /** Detaches and destroys the player that was started. */
@@ -58,10 +57,8 @@ export interface PlaybackApi {
 
 declare const window: { readonly playback: PlaybackApi };
 
-/** `folder`: where the player's package is. */
 export async function openPlayerStage(
   player: PlayerName,
-  folder: URL,
   options: Omit<StageOptions, "sizes" | "files"> = {},
 ): Promise<PlayerStage> {
   const media = mediaFiles();
@@ -69,7 +66,10 @@ export async function openPlayerStage(
   const put = (path: string, text: string) => stage.origin.files.set(path, new TextEncoder().encode(text));
   // Not in the manifest, as a stream's own are not.
   for (const [name, text] of Object.entries(mediaPlaylists())) put(`/assets/${name}`, text);
-  stage.origin.files.set("/player.js", readFileSync(new URL(BUILDS[player], folder)));
+  stage.origin.files.set(
+    "/player.js",
+    readFileSync(new URL(`../../../../node_modules/${BUILDS[player]}`, import.meta.url)),
+  );
   // The integration itself is the built one.
   const built = { [`#sdk/video/players/${player}.ts`]: `/sdk/${player}.js` };
   put("/video.js", await bundlePage(new URL(`player-page-${player}.ts`, import.meta.url), built));
@@ -84,8 +84,8 @@ function playerPage(signalUrl: string): string {
 <script type="module" src="/video.js"></script>`;
 }
 
-export function openPlayer(stage: Stage, prepare?: (page: Page) => Promise<void>): Promise<Viewer> {
-  return stage.open("/video.html", prepare);
+export function openPlayer(stage: Stage): Promise<Viewer> {
+  return stage.open("/video.html");
 }
 
 export function play(viewer: Viewer, playlist: string, options: PlayOptions = {}): Promise<Played> {

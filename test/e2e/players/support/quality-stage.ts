@@ -10,19 +10,21 @@ import { type CdnStage, openCdnStage } from "./cdn-stage.ts";
 import { longFiles, longPlaylists } from "./long-video.ts";
 import { audio, video } from "./player-page-media.ts";
 
+/** So many that no test plays to the end. */
+export const SEGMENTS = 40;
 export const TAG = '<script src="/rivulet.js" data-signal="wss://signal.example"></script>';
 export const CDN = "https://cdn.example/video";
 
 /** The video in two renditions, which differ only in their declared bit rate, and its tracks as single files. */
 export function openQualityStage(t: TestContext): Promise<CdnStage> {
-  const playlists = longPlaylists();
+  const playlists = longPlaylists(SEGMENTS);
   const { "master.m3u8": master = "", "index.mpd": mpd = "", "long-video.m3u8": media = "" } = playlists;
   const variant = master.slice(master.indexOf("#EXT-X-STREAM-INF"));
   const [representation = ""] = /<Representation id="video".*?<\/Representation>/s.exec(mpd) ?? [];
   const higher = representation.replace('id="video"', 'id="high"').replace("490000", "1103000");
   return openCdnStage(t, {
     mounts: { "/npm/": join(root, "node_modules") },
-    files: { ...longFiles(), "whole.mp4": video.bytes, "audio.mp4": audio.bytes },
+    files: { ...longFiles(SEGMENTS), "whole.mp4": video.bytes, "audio.mp4": audio.bytes },
     playlists: {
       ...playlists,
       "master.m3u8": master + variant.replace("600000", "1200000").replace("long-video", "high-video"),

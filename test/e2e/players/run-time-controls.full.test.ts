@@ -11,10 +11,10 @@ const call = ({ page }: Viewer, code: string) => page.evaluate(`Rivulet.current.
 
 test("a viewer switches uploads off and on, and stops seeding a title", async (t) => {
   const stage = await openMappedStage(t, numberedSegments(Array(13).fill(SIZE)));
-  const { visit, play, join, server, cdn } = stage;
+  const { visit, play, playFromPeers, join, server, cdn } = stage;
   const stop = `stopSeeding("${cdn.url}/video/index.m3u8")`;
   /** The bytes that the CDN sends while a viewer plays a segment. */
-  const cost = async (viewer: Viewer, number: number, dueInMs?: number) => {
+  const cost = async (viewer: Viewer, number: number, dueInMs: number) => {
     cdn.log.reset();
     await play(viewer, [number], dueInMs);
     return cdn.log.requests().reduce((sum, { bytes }) => sum + bytes, 0);
@@ -42,13 +42,13 @@ test("a viewer switches uploads off and on, and stops seeding a title", async (t
   await play(alice, [12, 7, 3, 1]);
   const bob = await visit();
   await join(bob);
-  assert.equal(await cost(bob, 12), 0);
+  await playFromPeers(bob, [12]);
 
   await call(alice, "setUpload(false)");
   assert.equal(await cost(bob, 7, 1000), SIZE);
 
   await call(alice, "setUpload(true)");
-  assert.equal(await cost(bob, 3), 0);
+  await playFromPeers(bob, [3]);
 
   const { members } = server.stats();
   await call(alice, stop);

@@ -1,0 +1,29 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { TestOrigin } from "../../../support/test-origin.ts";
+
+/** `start`: the first byte that is requested. */
+export type IsWithheld = (path: string, start: number, headers: IncomingHttpHeaders) => boolean;
+
+/**
+ * The origin responds to these requests of pages only after the returned function is called, so that a page which loads them has
+ * them from a peer. Unlike `holdResponses`, it still serves the manifest service, and can tell a file's ranges apart.
+ */
+export function withhold({ server }: Pick<TestOrigin, "server">, isWithheld: IsWithheld): () => void {
+  const listeners = server.listeners("request");
+  let waiting: (() => void)[] | undefined = [];
+  server.removeAllListeners("request").on("request", (request, response) => {
+    const { url = "", method, headers } = request;
+    const respond = () => {
+      if (!request.socket.destroyed) for (const listener of listeners) listener(request, response);
+    };
+    const isOfPage = method === "GET" && headers["sec-fetch-mode"] !== undefined;
+    const start = Number(/\d+/.exec(headers.range ?? "")?.[0] ?? 0);
+    if (waiting && isOfPage && isWithheld(url.replace(/\?.*/, ""), start, headers)) waiting.push(respond);
+    else respond();
+  });
+  return () => {
+    const released = waiting ?? [];
+    waiting = undefined;
+    for (const respond of released) respond();
+  };
+}
