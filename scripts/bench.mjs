@@ -38,6 +38,9 @@ function bench() {
     }
     if (name === "room" || (name === "share" && mayRunWebTorrent())) ensureTestPackages("third-party");
     if (["abr", "large-file", "whole-page"].includes(name)) ensureProgram("ffmpeg");
+    if (name === "live-servers")
+      for (const needed of ["chromium-headless-shell", "ffmpeg", "mediamtx", "nginx-rtmp"])
+        ensureProgram(needed);
     // Elsewhere the bench says that it cannot run, which matters more than a missing program.
     if (["internet", "sites"].includes(name) && process.platform === "linux" && process.getuid() === 0)
       for (const needed of ["chromium-headless-shell", "ffmpeg", "nginx", "openssl"]) ensureProgram(needed);
