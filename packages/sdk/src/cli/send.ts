@@ -170,7 +170,7 @@ function reportSending(share: SendingShare, output: Output, onReceived: () => vo
   output.showProgress(share.progress);
   share.on("progress", output.showProgress);
   share.on("progress", checkReceivers);
-  // No event is emitted when a receiver becomes complete, and it may be gone before the next one.
+  // No event is emitted when a receiver has the list of only empty files, and it may be gone before the next one.
   const checking = setInterval(() => checkReceivers(share.progress), CHECK_INTERVAL_MS);
   share.on("problem", ({ error }) => output.report(problemEvent(error), error.message));
   return () => clearInterval(checking);

@@ -6,8 +6,10 @@ import { MemorySink, MemorySource } from "../../../support/share/memory-disk.ts"
 import { inLab, problemsOf, someBytes } from "../../../support/share/share-lab.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
-const SIZE = 4_000_000;
-/** The first byte of a message with hashes. */
+/** Ten pieces of 65,536 bytes. */
+const SIZE = 600_000;
+/** The first bytes of messages. */
+const CHUNK = 0x0a;
 const HASHES = 0x85;
 
 test("hashed pieces are sent while the rest is being hashed", () =>
@@ -15,15 +17,16 @@ test("hashed pieces are sent while the rest is being hashed", () =>
     const film = someBytes(SIZE);
     const source = new MemorySource({ "video.bin": film });
     let release: () => void = () => undefined;
+    source.hashesAtOnce = 2;
     let batches = 0;
     source.pause = () =>
       ++batches < 3 ? Promise.resolve() : new Promise<void>((resolve) => (release = resolve));
     const sender = await lab.send(source);
     const receiver = await lab.receive(sender.token);
-    await waitFor(() => receiver.progress.doneBytes === 32 * 65_536);
+    await waitFor(() => receiver.progress.doneBytes === 4 * 65_536);
     assert.equal(sender.progress.state, "hashing");
     assert.equal(receiver.progress.state, "waiting");
-    assert.equal(receiver.progress.missingBytes, SIZE - 32 * 65_536);
+    assert.equal(receiver.progress.missingBytes, SIZE - 4 * 65_536);
     source.pause = () => Promise.resolve();
     release();
     await receiver.done;
@@ -38,13 +41,13 @@ test("a receiver that comes back only fetches what is missing on its disk", () =
     const sink = new MemorySink();
     let begun = 0;
     sink.pause = async () => {
-      if (++begun > 30) await new Promise(() => undefined);
+      if (++begun > 5) await new Promise(() => undefined);
     };
     const first = await lab.receive(sender.token, { sink });
-    await waitFor(() => sink.written.size >= 30);
+    await waitFor(() => sink.written.size >= 5);
     await first.stop();
     sink.pause = async () => undefined;
-    assert.equal(sink.written.size, 30);
+    assert.equal(sink.written.size, 5);
     // Damages one piece.
     const damaged = [...sink.written].slice(0, 1);
     const at = (damaged[0] as number) * 65_536 + 100;
@@ -74,12 +77,12 @@ test("without the sender, receivers complete each other, and wait for what nobod
     const half = new MemorySink();
     half.bytes = whole.bytes.slice();
     half.stored = whole.stored;
-    for (let piece = 0; piece < 30; piece++) half.written.add(piece);
+    for (let piece = 0; piece < 5; piece++) half.written.add(piece);
     const third = await lab.receive(sender.token, { sink: half });
     const fourth = await lab.receive(sender.token);
-    await waitFor(() => fourth.progress.doneBytes === 30 * 65_536);
+    await waitFor(() => fourth.progress.doneBytes === 5 * 65_536);
     assert.equal(fourth.progress.state, "waiting");
-    assert.equal(fourth.progress.missingBytes, SIZE - 30 * 65_536);
+    assert.equal(fourth.progress.missingBytes, SIZE - 5 * 65_536);
     assert.equal(third.progress.state, "waiting");
   }));
 
@@ -91,7 +94,7 @@ test("wrong pieces from a receiver are not written, and it is disconnected", () 
     await liar.done;
     await sender.stop();
     lab.net.alter = (sent) => {
-      if (sent[0] === 0x0a) sent[sent.byteLength - 1] = (sent.at(-1) as number) ^ 1;
+      if (sent[0] === CHUNK) sent[sent.byteLength - 1] = (sent.at(-1) as number) ^ 1;
       return sent;
     };
     const victim = await lab.receive(sender.token);
@@ -99,6 +102,40 @@ test("wrong pieces from a receiver are not written, and it is disconnected", () 
     await waitFor(() => victim.progress.peers.length === 0);
     assert.equal(victim.sink.written.size, 0);
     assert.equal(victim.progress.state, "waiting");
+    lab.net.alter = (sent) => sent;
+    await lab.receive(sender.token, { sink: liar.sink });
+    await victim.done;
+    assert.deepEqual(victim.sink.file(0), film);
+  }));
+
+test("a sender that leaves in mid-transfer is replaced by a receiver that has everything", () =>
+  inLab(async (lab) => {
+    const film = someBytes(SIZE);
+    const sender = await lab.send({ "video.bin": film });
+    const first = await lab.receive(sender.token);
+    await first.done;
+    await first.stop();
+    let chunks = 0;
+    lab.net.alter = (sent) => (sent[0] === CHUNK && ++chunks > 4 ? undefined : sent);
+    const second = await lab.receive(sender.token);
+    await waitFor(() => chunks > 4);
+    await sender.stop();
+    lab.net.alter = (sent) => sent;
+    await lab.receive(sender.token, { sink: first.sink });
+    await second.done;
+    assert.deepEqual(second.sink.file(0), film);
+  }));
+
+test("a sender reports a complete receiver, however soon that leaves", () =>
+  inLab(async (lab) => {
+    const sender = await lab.send({ "a.txt": someBytes(100_000) });
+    const reported: (number | undefined)[] = [];
+    sender.on("progress", ({ peers }) => reported.push(peers[0]?.complete));
+    const receiver = await lab.receive(sender.token);
+    while (sender.progress.peers[0]?.complete !== 1) await new Promise(setImmediate);
+    await receiver.stop();
+    await waitFor(() => sender.progress.peers.length === 0);
+    assert.ok(reported.includes(1), `${reported}`);
   }));
 
 test("a file that changed after it was shared is not sent, and the sender learns which", () =>
@@ -107,8 +144,7 @@ test("a file that changed after it was shared is not sent, and the sender learns
     const sender = await lab.send(source);
     const problems = problemsOf(sender);
     await sender.done;
-    (source.contents[1] as Uint8Array)[150_000] = 0;
-    (source.contents[1] as Uint8Array)[150_001] = 0;
+    source.contents[1]?.fill(0, 150_000, 150_100);
     const receiver = await lab.receive(sender.token);
     await waitFor(() => problems.length > 0 && receiver.progress.doneBytes > 0);
     assert.equal(problems[0]?.code, "file-changed");
@@ -122,7 +158,7 @@ test("a full disk ends the share with one error, and the next try continues from
     const film = someBytes(SIZE);
     const sender = await lab.send({ "video.bin": film });
     const sink = new MemorySink();
-    sink.roomBytes = 20 * 65_536;
+    sink.roomBytes = 3 * 65_536;
     const receiver = await lab.receive(sender.token, { sink });
     await assert.rejects(receiver.done, { code: "storage-full" });
     assert.equal(receiver.progress.state, "failed");
@@ -234,7 +270,7 @@ test("a link is returned when receivers can find the sender, and after a while e
     assert.match(token, /^[\w-]{44}$/);
   }));
 
-test("stored pieces are verified, not fetched, when their hashes arrive late", () =>
+test("stored pieces are verified, not fetched, when their hashes arrive late", (t) =>
   inLab(async (lab) => {
     const sender = await lab.send({ "video.bin": someBytes(SIZE) });
     const first = await lab.receive(sender.token);
@@ -249,10 +285,17 @@ test("stored pieces are verified, not fetched, when their hashes arrive late", (
       late++;
       return undefined;
     };
+    // The receiver waits two seconds for them.
+    t.mock.timers.enable({ apis: ["setTimeout"] });
     const second = await lab.receive(sender.token, { sink: first.sink });
-    await waitFor(() => second.progress.state === "checking" && late > 0);
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    const pass = async (ms: number) => {
+      t.mock.timers.tick(ms);
+      await new Promise(setImmediate);
+    };
+    while (second.progress.state === "looking" || late === 0) await pass(0);
+    for (let turn = 0; turn < 100; turn++) await pass(10);
     assert.equal(second.progress.state, "checking");
     await second.stop();
+    t.mock.timers.reset();
     assert.equal(sender.progress.uploadedBytes, sentBefore);
   }));

@@ -158,6 +158,13 @@ export class ShareStatus {
     this.scheduleProgress();
   }
 
+  /** Emits progress immediately if `handleFrame` shows that the peer is complete: it may be gone before the next event. */
+  watchPeer(peer: PeerId, handleFrame: () => void): void {
+    const wasComplete = this.#hasAllPieces(peer);
+    handleFrame();
+    if (!wasComplete && this.#hasAllPieces(peer)) this.emitProgress();
+  }
+
   readonly scheduleProgress = (): void => {
     this.#progressTimer ??= setTimeout(this.emitProgress, PROGRESS_INTERVAL_MS);
   };
@@ -178,6 +185,10 @@ export class ShareStatus {
     // The speed falls to 0 while nothing happens.
     if (progress.bytesPerSecond > 0 && this.#state !== "stopped") this.scheduleProgress();
   };
+
+  #hasAllPieces(peer: PeerId): boolean {
+    return this.#swarm?.engine.pieceCountOf(peer, this.#content) === this.#stream.pieceCount;
+  }
 
   #peers(): ShareProgress["peers"] {
     const swarm = this.#swarm;

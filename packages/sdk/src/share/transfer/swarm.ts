@@ -93,7 +93,10 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
       connect: ({ peer, initiator, events }) =>
         new StripedConnection({
           peer,
-          events,
+          events: {
+            ...events,
+            onFrame: (connection, bytes) => status.watchPeer(peer, () => events.onFrame(connection, bytes)),
+          },
           transport,
           budget,
           now,
