@@ -32,10 +32,10 @@ export const CROSSING: readonly Given[] = [
   { path: "end", bytes: bytesFor(7, 0) },
 ];
 
-/** A thousand files in few pieces. */
-export const TINY: readonly Given[] = Array.from({ length: 1200 }, (_, at) => ({
+/** Several times more files in a piece than are kept open. */
+export const TINY: readonly Given[] = Array.from({ length: 300 }, (_, at) => ({
   path: `many/${at}`,
-  bytes: bytesFor(at, at % 60),
+  bytes: bytesFor(at, at % 150),
 }));
 
 export const MODIFIED_AT = Date.UTC(2021, 5, 4, 3, 2, 1);

@@ -84,7 +84,7 @@ export function describeShareSink(
       await sink.finish();
     });
 
-    it("gives back pieces of a thousand files", async (visit) => {
+    it("gives back pieces of hundreds of files", async (visit) => {
       const sink = await visit();
       await sink.open(streamOf(TINY, 16_384));
       const tiny = piecesOf(TINY, 16_384);

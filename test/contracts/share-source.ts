@@ -58,12 +58,12 @@ export function describeShareSource(
     });
 
     it("hashes pieces of a single byte", async (open) => {
-      const short = CROSSING.filter(({ bytes }) => bytes.byteLength < 1000);
+      const short = CROSSING.filter(({ bytes }) => bytes.byteLength <= 500);
       const { source } = await open(short);
       await checkHashes(source, short, 1);
     });
 
-    it("hashes pieces of a thousand files", async (open) => {
+    it("hashes pieces of hundreds of files", async (open) => {
       const { source } = await open(TINY);
       await checkHashes(source, TINY, 16 * 1024);
       await checkHashes(source, TINY, 1000);
@@ -87,7 +87,7 @@ export function describeShareSource(
       for (const pieceBytes of [1000, 2500, 20_000]) await checkReads(source, CROSSING, pieceBytes);
     });
 
-    it("reads pieces of a thousand files", async (open) => {
+    it("reads pieces of hundreds of files", async (open) => {
       const { source } = await open(TINY);
       await checkReads(source, TINY, 16 * 1024);
     });

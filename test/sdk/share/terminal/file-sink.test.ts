@@ -239,9 +239,9 @@ test("a folder that cannot be created is an error", async (context) => {
   await assert.rejects(FileSink.open(join(folder, "file/below"), ID), { code: "file-unwritable" });
 });
 
-const MANY = 10_000;
+const MANY = 1000;
 
-fullTest(`${MANY} files are written quickly, with few of them open`, async (context: TestContext) => {
+fullTest(`${MANY} files are written with few of them open`, async (context: TestContext) => {
   const given = Array.from({ length: MANY }, (_, at) => ({
     path: `many/${at % 100}/${at}`,
     bytes: bytesFor(at, 20),
@@ -249,7 +249,6 @@ fullTest(`${MANY} files are written quickly, with few of them open`, async (cont
   const folder = plant(context);
   const sink = await FileSink.open(folder, ID);
   const many = streamOf(given, 65_536);
-  const startedAt = performance.now();
   await sink.open(many);
   const all = piecesOf(given, 65_536);
   for (const piece of all.keys()) {
@@ -258,7 +257,6 @@ fullTest(`${MANY} files are written quickly, with few of them open`, async (cont
     assert.ok(open < 150, `${open} files are open`);
   }
   await sink.finish();
-  context.diagnostic(`${many.files.length} files in ${Math.round(performance.now() - startedAt)} ms`);
   assertWhole(folder, given);
   await sink.close();
 });

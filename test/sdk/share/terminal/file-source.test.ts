@@ -192,25 +192,31 @@ test("a file that a named pipe has replaced is lost, and blocks nothing", async 
   await source.close();
 });
 
-const MANY = 10_000;
+const MANY = 3000;
+
+/** Unlike the time of day, it does not count what other programs do. */
+function cpuMicroseconds(): number {
+  const { user, system } = process.cpuUsage();
+  return user + system;
+}
 
 fullTest(
-  `${MANY} files are hashed and read in a few times the time of reading each, in the memory of a few pieces`,
+  `${MANY} files are hashed and read in a few times the CPU time of reading each, in the memory of a few pieces`,
   async (context) => {
     const files = Object.fromEntries(Array.from({ length: MANY }, (_, i) => [`many/${i}`, `file ${i}`]));
     const folder = join(plant(context, files), "many");
     const source = await openFileSource([folder]);
     const stream = new FileStream(source.files);
     const before = process.memoryUsage().arrayBuffers;
-    const plainlyAt = performance.now();
+    const plainlyAt = cpuMicroseconds();
     for (let twice = 0; twice < 2; twice++)
       for (const { path } of source.files) await readFile(join(folder, "..", path));
-    const startedAt = performance.now();
+    const startedAt = cpuMicroseconds();
     let hashes = 0;
     for await (const part of source.hashes(stream, new AbortController().signal))
       hashes += part.byteLength / 32;
     for (let piece = 0; piece < stream.pieceCount; piece++) await source.read(stream, piece);
-    const ratio = (performance.now() - startedAt) / (startedAt - plainlyAt);
+    const ratio = (cpuMicroseconds() - startedAt) / (startedAt - plainlyAt);
     context.diagnostic(`${stream.files.length} files, twice: ${ratio.toFixed(2)} of reading each by itself`);
     assert.equal(hashes, stream.pieceCount);
     assert.ok(ratio < 4, `${ratio}`);

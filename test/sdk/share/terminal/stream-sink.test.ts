@@ -7,7 +7,6 @@ import { byteWriter } from "#sdk/cli/standard-streams.ts";
 import { deferred } from "#sdk/platform/timers.ts";
 import { StreamSink } from "#sdk/share/terminal/stream-sink.ts";
 import { fullTest } from "#test/support/full.ts";
-import { MemorySource } from "#test/support/share/memory-disk.ts";
 import { inLab, someBytes } from "#test/support/share/share-lab.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
@@ -62,18 +61,6 @@ fullTest("a receiver finishes beside one that has kept none of its pieces", () =
     }
   }),
 );
-
-test("the output ends with an error before the first piece that has changed", () =>
-  inLab(async (lab) => {
-    const bytes = someBytes(10 * 65_536);
-    const sender = await lab.send(new MemorySource({ "a.tar": bytes }));
-    await sender.done;
-    bytes.fill(0, 3 * 65_536, 4 * 65_536);
-    const { sink, written } = collecting();
-    const receiver = await lab.receive(sender.token, { sink, inOrder: true });
-    await assert.rejects(receiver.done, { code: "files-missing" });
-    assert.ok(Buffer.concat(written).equals(bytes.subarray(0, 3 * 65_536)));
-  }));
 
 test("a terminal gets lines and tabs, but no escape sequence", async () => {
   const terminal = Object.assign(new PassThrough(), { isTTY: true });

@@ -18,7 +18,7 @@ import { FileSink } from "#sdk/share/terminal/file-sink.ts";
 import { openFileSource } from "#sdk/share/terminal/file-source.ts";
 import type { RunningShare } from "#sdk/share/transfer/share.ts";
 import { filesIn, plant } from "#test/support/cli/run-cli.ts";
-import { fullTest } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { MemorySource } from "#test/support/share/memory-disk.ts";
 import { inLab, problemsOf, type ShareLab, someBytes } from "#test/support/share/share-lab.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -59,7 +59,7 @@ const CHANGES: Readonly<Record<string, (location: string) => void>> = {
 
 // Each waits three seconds for a peer that has the lost file.
 describe("a lost file costs only itself", { concurrency: true, timeout: 120_000 }, () => {
-  for (const [change, apply] of Object.entries(CHANGES))
+  for (const [change, apply] of casesOf(Object.entries(CHANGES)))
     for (const logBytes of [50, 150 * KIB])
       it(`when one of ${logBytes} bytes ${change} before it is hashed`, (t) =>
         inLab(async (lab) => {
@@ -87,6 +87,7 @@ describe("a lost file costs only itself", { concurrency: true, timeout: 120_000 
         if (peers[0]?.complete === 1) whenComplete.push(completeFiles(receiver));
       });
       await assert.rejects(receiver.done, ONLY_THE_LOG);
+      await waitFor(() => whenComplete.length > 0);
       assert.deepEqual(whenComplete[0], ["d/a", "d/b", "d/y", "d/z"]);
       for (const [file, bytes] of Object.values(FILES).entries())
         if (file !== LOG)

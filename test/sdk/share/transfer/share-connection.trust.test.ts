@@ -94,13 +94,15 @@ test("a receiver that sends frames before its proof is disconnected", () =>
 
 test("a problem from before the first listener is reported to it", () =>
   inLab(async (lab) => {
-    const sender = await lab.send(FILES, { password: "right" });
-    const wrong = await lab.receive(sender.token, { password: "wrong", listens: false });
-    await waitFor(() => sender.progress.peers.length === 0 && wrong.progress.tracker === "up");
+    lab.net.tamper = new Interceptor(lab.net).tamper;
+    const sender = await lab.send(FILES);
+    const receiver = await lab.receive(sender.token, { listens: false });
+    const atSender = problemsOf(sender);
+    await waitFor(() => atSender.length > 0);
     await new Promise((resolve) => setTimeout(resolve, 200));
-    const first = problemsOf(wrong);
-    const second = problemsOf(wrong);
+    const first = problemsOf(receiver);
+    const second = problemsOf(receiver);
     await waitFor(() => first.length > 0);
-    assert.equal(first[0]?.code, "password-wrong");
+    assert.equal(first[0]?.code, "peer-untrusted");
     assert.deepEqual(second, first);
   }));
