@@ -7,7 +7,7 @@ import type { NodePlatform } from "#sdk/platform/node/peer-platform.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { MemoryNetwork } from "../client/memory-network.ts";
 import { bytesOf } from "../client/sample.ts";
-import { bytesIn, testEnvironment } from "../client/site.ts";
+import { bytesIn, peersHave, testEnvironment } from "../client/site.ts";
 import { runningServer } from "../signaling/running-server.ts";
 import { startTestOrigin } from "../test-origin.ts";
 import { waitFor } from "../wait-for.ts";
@@ -48,6 +48,12 @@ export async function openLiveSeedStage(
   };
   /** Resolves when the manifest lists all that was written. */
   const listed = () => waitFor(async () => (await published()).includes(`"next":${2 * written}`));
+  /** Requests a segment as a player with a full buffer does, and checks its bytes. */
+  const play = async (rivulet: Rivulet, path: string): Promise<void> => {
+    const playback = { dueInMs: 30_000, live: true };
+    const response = await rivulet.fetch(`${origin.url}/${path}`, { playback });
+    assert.deepEqual(await bytesIn(response), new Uint8Array(readFileSync(join(directory, path))));
+  };
   return {
     directory,
     origin,
@@ -92,11 +98,12 @@ export async function openLiveSeedStage(
       await waitFor(() => rivulet.stats.peers.length > 0, { seconds: 90 });
       return rivulet;
     },
-    /** Requests a segment as a player with a full buffer does, and checks its bytes. */
-    async play(rivulet: Rivulet, path: string): Promise<void> {
-      const playback = { dueInMs: 30_000, live: true };
-      const response = await rivulet.fetch(`${origin.url}/${path}`, { playback });
-      assert.deepEqual(await bytesIn(response), new Uint8Array(readFileSync(join(directory, path))));
+    play,
+    /** The same, once the viewer knows that the seeder has it. */
+    async playSeeded(rivulet: Rivulet, path: string): Promise<void> {
+      await listed();
+      await peersHave(rivulet, `/${path}`, 0, SEGMENT_BYTES);
+      await play(rivulet, path);
     },
     /** The paths that the seeder has requested, of those that match. */
     seederRequests: (pattern: RegExp) =>

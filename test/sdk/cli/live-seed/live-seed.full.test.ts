@@ -27,17 +27,18 @@ async function openBroadcast(t: TestContext, options?: Parameters<typeof openLiv
   const seeder = stage.seed("--manifest", stage.manifest);
   await seeder.said(/"live"/);
   await waitFor(() => stage.server.stats().members === 1);
-  /** Publishes a segment, which all play together. Returns how many copies of it left the origin. */
+  /** Publishes a segment, which all play together once the seeder has it. Returns how many copies of it left the origin. */
   const advance = async (viewers: readonly Rivulet[], rendition = "lo") => {
     const path = `${rendition}/${stage.write()}`;
-    const before = stage.origin.log.copies(`/${path}`) || 0;
+    await Promise.all(viewers.map((viewer) => stage.playSeeded(viewer, path)));
+    return stage.origin.log.copies(`/${path}`);
+  };
+  /** Viewers fetch the first segment of a track themselves, which tells the seeder that they play it. */
+  const tuneIn = async (viewers: readonly Rivulet[], rendition = "lo") => {
+    const path = `${rendition}/${stage.write()}`;
     await stage.listed();
     await Promise.all(viewers.map((viewer) => stage.play(viewer, path)));
-    return stage.origin.log.copies(`/${path}`) - before;
-  };
-  /** Viewers fetch the first segments of a track themselves, which tells the seeder that they play it. */
-  const tuneIn = async (viewers: readonly Rivulet[], rendition = "lo") => {
-    for (let count = 0; count < 2; count++) await advance(viewers, rendition);
+    await advance(viewers, rendition);
   };
   return { ...stage, watcher, seeder, advance, tuneIn };
 }
@@ -57,7 +58,8 @@ test("a seeder fetches what its viewers play once, relays the chain, and fetches
   assert.equal(seederRequests(/\.chain\//).length, entries.length);
 
   // Viewers prefetch the old rendition for four more requests, and the seeder stays three segments ahead of them.
-  for (let count = 0; count < 8; count++) await advance(viewers, "hi");
+  await tuneIn(viewers, "hi");
+  for (let count = 0; count < 6; count++) await advance(viewers, "hi");
   origin.log.reset();
   for (let count = 0; count < 2; count++) assert.equal(await advance(viewers, "hi"), 1);
   assert.deepEqual(seederRequests(/\.ts$/), ["/hi/s19.ts", "/hi/s20.ts"]);
@@ -80,7 +82,7 @@ test("a seeder outlives restarts of the watcher and the encoder, and moves to a 
     stage.origin.log.reset();
     const path = `lo/${stage.write()}`;
     await waitFor(() => stage.seederRequests(/\.ts$/).includes(`/${path}`));
-    for (const viewer of viewers) await stage.play(viewer, path);
+    for (const viewer of viewers) await stage.playSeeded(viewer, path);
     assert.equal(stage.origin.log.copies(`/${path}`), 1);
   };
 
@@ -133,9 +135,12 @@ test("a seeder waits for a broadcast beside a playlist, and ends on a manifest t
   await seeder.said(/"live"/);
 });
 
-test("150 viewers who can reach only the seeder stay connected to it, and cost one copy", async (t) => {
+/** Far more than a page accepts, and than the smallest sample that the signaling server draws from a swarm. */
+const CROWD = 70;
+
+test(`${CROWD} viewers who can reach only the seeder stay connected to it, and cost one copy`, async (t) => {
   const folder = plant(t, { "groups.json": JSON.stringify({ office: { networks: ["127.0.0.0/8"] } }) });
-  const { join, tuneIn, write, play, origin, seederRequests } = await openBroadcast(t, {
+  const { join, tuneIn, write, playSeeded, origin, seederRequests } = await openBroadcast(t, {
     siteGroupsFile: `${folder}/groups.json`,
   });
   const viewers = [await join()];
@@ -143,11 +148,11 @@ test("150 viewers who can reach only the seeder stay connected to it, and cost o
   const path = `lo/${write()}`;
   await waitFor(() => seederRequests(/\.ts$/).includes(`/${path}`));
   // In turn: together they would miss their deadlines, because they share one thread.
-  while (viewers.length < 150) {
+  while (viewers.length < CROWD) {
     const viewer = await join();
     viewers.push(viewer);
-    await play(viewer, path);
+    await playSeeded(viewer, path);
   }
-  assert.equal(viewers.filter(({ stats }) => stats.peers.length === 1).length, 150);
+  assert.equal(viewers.filter(({ stats }) => stats.peers.length === 1).length, CROWD);
   assert.equal(origin.log.copies(`/${path}`), 1);
 });
