@@ -10,22 +10,14 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { cacheFileOf, HashCache } from "#sdk/cli/hash-cache.ts";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
+import { setVariable } from "#test/support/cli/set-variable.ts";
 import { filesIn, plant, runCli } from "../../support/cli/run-cli.ts";
 
 const FILES = { "a.txt": "aaa", "b/é.txt": "bbb", "c.txt": "ccc" };
-
-function useCacheHome(context: TestContext, folder: string): void {
-  const before = process.env.XDG_CACHE_HOME;
-  process.env.XDG_CACHE_HOME = folder;
-  context.after(() => {
-    if (before === undefined) delete process.env.XDG_CACHE_HOME;
-    else process.env.XDG_CACHE_HOME = before;
-  });
-}
 
 /** Checks the manifest against one from scratch, and returns how many files were hashed. */
 async function hashedIn(folder: string, ...more: string[]): Promise<number> {
@@ -37,7 +29,7 @@ async function hashedIn(folder: string, ...more: string[]): Promise<number> {
 }
 
 test("a later run hashes only what changed, even with the same size and mtime", async (t) => {
-  useCacheHome(t, plant(t));
+  setVariable(t, "XDG_CACHE_HOME", plant(t));
   const folder = plant(t, FILES);
   const write = (name: string, text: string) => {
     writeFileSync(join(folder, name), text);
@@ -60,7 +52,7 @@ test("a later run hashes only what changed, even with the same size and mtime", 
 });
 
 test("a damaged cache and that of another folder are ignored", async (t) => {
-  useCacheHome(t, plant(t));
+  setVariable(t, "XDG_CACHE_HOME", plant(t));
   const [folder, other] = [plant(t, FILES), plant(t, FILES)];
   await hashedIn(other);
   await hashedIn(folder);
@@ -82,7 +74,7 @@ test("there is no cache where it would be published, or cannot be written", asyn
   const folder = plant(t, FILES);
   const elsewhere = plant(t, { file: "" });
   symlinkSync(folder, join(elsewhere, "link"));
-  useCacheHome(t, "");
+  setVariable(t, "XDG_CACHE_HOME", "");
   for (const home of [join(folder, "cache"), join(elsewhere, "link/cache"), join(elsewhere, "file")]) {
     process.env.XDG_CACHE_HOME = home;
     assert.deepEqual([await hashedIn(folder), await hashedIn(folder)], [3, 3]);

@@ -26,7 +26,8 @@ async function peakBytes(context: TestContext, sizeBytes: number): Promise<numbe
   return Number(/peak memory (\d+) KiB/.exec(stderr)?.[1]) * KIB;
 }
 
-const LARGE_MIB = 3072;
+/** Beyond the 2 GiB that Node.js reads at once. */
+const LARGE_MIB = 2100;
 
 test(`hashing ${LARGE_MIB} MiB takes no more memory than hashing 100 MiB`, {
   skip: process.platform === "linux" ? false : "reads the peak from /proc",

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { isInteractive } from "#sdk/cli/progress.ts";
+import { fullTest } from "#test/support/full.ts";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
 
 /** Hashes a large file in a process that takes its stderr for a terminal. */
@@ -23,7 +24,7 @@ test("Ctrl-C removes the bar, turns line wrapping on again, and ends the program
   assert.ok(stderr.endsWith("\u001b[2K"), "the bar stays");
 });
 
-test("a terminal that cannot replace lines gets plain lines", async (context) => {
+fullTest("a terminal that cannot replace lines gets plain lines", async (context) => {
   const run = hashing(context, { TERM: "dumb" });
   await run.said(/Hashing 1 file/);
   assert.equal((await run.stop("SIGINT")).stderr, "Hashing 1 file(s), 8.59 GB.\n");

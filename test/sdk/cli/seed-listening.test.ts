@@ -7,6 +7,8 @@ import { readListening } from "#sdk/cli/seed-listening.ts";
 import { parseAddress } from "#sdk/overlay/address.ts";
 import { loadOrCreateCertificate, makeCertificate } from "#sdk/platform/webrtc-direct/certificate.ts";
 import { filesIn, plant, runCli, startCli } from "#test/support/cli/run-cli.ts";
+import { setVariable } from "#test/support/cli/set-variable.ts";
+import { startCommand } from "#test/support/cli/start-command.ts";
 import { freePort } from "#test/support/free-port.ts";
 
 async function site(context: TestContext) {
@@ -14,16 +16,16 @@ async function site(context: TestContext) {
   const state = plant(context);
   const manifest = join(state, "rivulet.json");
   await runCli(["manifest", folder, "--out", manifest]);
-  const seed = (...args: string[]) =>
-    startCli(context, ["seed", folder, "--manifest", manifest, ...args], { XDG_STATE_HOME: state });
-  return { folder, state, seed };
+  setVariable(context, "XDG_STATE_HOME", state);
+  const call = ["seed", folder, "--manifest", manifest];
+  return { folder, state, call, seed: (...args: string[]) => startCommand(context, [...call, ...args]) };
 }
 
 test("it prints an address that a restart keeps, and a second one is told that the port is taken", async (context) => {
-  const { state, seed } = await site(context);
+  const { state, call, seed } = await site(context);
   const port = await freePort();
   const args = ["--listen", `127.0.0.1:${port}`];
-  const first = seed(...args);
+  const first = startCli(context, [...call, ...args]);
   await first.said(/Ctrl-C/);
   const second = await seed(...args).ended;
   assert.equal(second.status, 1);

@@ -4,17 +4,18 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { startCommand } from "#test/support/cli/start-command.ts";
 import { plant, runCli, startCli } from "../../support/cli/run-cli.ts";
 
-/** Runs `rivulet seed` on a folder in which one of two files differs from the manifest. */
-async function seeding(context: TestContext, ...options: string[]) {
+/** The arguments that seed a folder in which one of two files differs from the manifest. */
+async function seedArguments(context: TestContext): Promise<string[]> {
   const folder = plant(context, { "a.txt": "a", "b.txt": "bb" });
   const manifest = join(plant(context), "rivulet.json");
   await runCli(["manifest", folder, "--out", manifest]);
   writeFileSync(join(folder, "b.txt"), "cc");
   const server = await startSignalingServer({ port: 0 }, { logger: SILENT_LOGGER });
   context.after(() => server.close());
-  return startCli(context, ["seed", folder, "--manifest", manifest, "--signal", server.url, ...options]);
+  return ["seed", folder, "--manifest", manifest, "--signal", server.url];
 }
 
 const objects = (lines: string) =>
@@ -24,7 +25,7 @@ const objects = (lines: string) =>
     .map((line) => JSON.parse(line));
 
 test("--json writes one event a line", async (context) => {
-  const seeder = await seeding(context, "--json");
+  const seeder = startCommand(context, [...(await seedArguments(context)), "--json"]);
   await seeder.said(/"signaling"/);
   await seeder.said(/"checked"/);
   const { status, stdout, stderr } = await seeder.stop("SIGTERM");
@@ -38,7 +39,7 @@ test("--json writes one event a line", async (context) => {
 });
 
 test("without --json, events are sentences, and Ctrl-C gives exit code 130", async (context) => {
-  const seeder = await seeding(context);
+  const seeder = startCli(context, await seedArguments(context));
   await seeder.said(/knows this peer/);
   await seeder.said(/Seeding/);
   const { status, stdout, stderr } = await seeder.stop("SIGINT");

@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { unwatchFile, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SignJWT } from "jose";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
-import { plant, startCli } from "../../support/cli/run-cli.ts";
+import { startCommand } from "#test/support/cli/start-command.ts";
+import { plant, runCli, startCli } from "../../support/cli/run-cli.ts";
 import { fullTest } from "../../support/full.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -53,7 +54,8 @@ test("a super peer joins a server that checks origins and tokens, and returns wi
   await issueToken(oldSecret);
   const first = await serve(oldSecret, 0);
   const args = ["--manifest", manifest, "--signal", first.url, "--token-file", tokenFile, "--json"];
-  const seeder = startCli(context, ["seed", directory, ...args]);
+  const seeder = startCommand(context, ["seed", directory, ...args]);
+  context.after(() => unwatchFile(tokenFile));
   await seeder.said(/"up"/);
   await issueToken(newSecret);
   await first.close();
@@ -98,3 +100,24 @@ fullTest(
     await waitFor(() => isBack);
   },
 );
+
+test("--guard needs a URL and a token, and excludes --listen", async () => {
+  const url = "https://cdn.example/rivulet.json";
+  for (const [args, message] of [
+    [["--guard", "rivulet.json", "--token", "t"], /--guard must be the manifest's URL/],
+    [["--guard", url], /--guard needs a token/],
+    [["--guard", url, "--token", "t", "--listen", "4000"], /cannot be combined with --listen/],
+  ] as const) {
+    const { status, stderr } = await runCli([
+      "seed",
+      ".",
+      "--manifest",
+      "m.json",
+      "--signal",
+      "ws://signal.invalid",
+      ...args,
+    ]);
+    assert.notEqual(status, 0);
+    assert.match(stderr, message);
+  }
+});

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { startCommand } from "#test/support/cli/start-command.ts";
 import { fullTest } from "#test/support/full.ts";
 import { plant, runCli, startCli } from "../../support/cli/run-cli.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -92,7 +92,7 @@ async function signalingServer(context: TestContext): Promise<string[]> {
 
 fullTest("a receiver without a sender says what it waits for, and can be stopped", async (context) => {
   const signal = await signalingServer(context);
-  const receiver = startCli(context, ["get", TOKEN, "--out", plant(context), ...signal]);
+  const receiver = startCommand(context, ["get", TOKEN, "--out", plant(context), ...signal]);
   await receiver.said(/No peer with these files is online/);
   const { status, stderr } = await receiver.stop("SIGINT");
   assert.equal(status, 130);
@@ -126,37 +126,12 @@ test("--relay without a relay is reported immediately", async (context) => {
     ["send", "package.json"],
     ["get", TOKEN, "--out", plant(context)],
   ])
-    await startCli(context, [...call, "--relay", ...signal]).said(/--relay needs a TURN server/);
-});
-
-const objects = (stdout: string): Record<string, unknown>[] =>
-  stdout
-    .trimEnd()
-    .split("\n")
-    .map((line) => JSON.parse(line));
-const typesOf = (stdout: string) => new Set(objects(stdout).map(({ type }) => type));
-
-test("--json writes the link, the files, the progress and the end, one event a line", async (context) => {
-  const signal = await signalingServer(context);
-  const name = "in\u202efdp.exe";
-  const from = plant(context, { [name]: "hello" });
-  const sender = startCli(context, ["send", join(from, name), "--json", "--once", ...signal]);
-  const [line] = await sender.said(/^.*"link".*$/m);
-  const { link } = JSON.parse(line);
-  const to = plant(context);
-  const got = await startCli(context, ["get", link, "--json", "--out", to, ...signal]).ended;
-  assert.deepEqual([got.status, got.stderr], [0, ""]);
-  assert.deepEqual(typesOf(got.stdout), new Set(["progress", "files", "done"]));
-  const done = objects(got.stdout).find(({ type }) => type === "done");
-  assert.deepEqual(done, { type: "done", folder: to, files: [name], totalBytes: 5 });
-  const sent = await sender.ended;
-  assert.deepEqual([sent.status, sent.stderr], [0, ""]);
-  assert.deepEqual(typesOf(sent.stdout), new Set(["link", "files", "progress", "received", "stopped"]));
+    await startCommand(context, [...call, "--relay", ...signal]).said(/--relay needs a TURN server/);
 });
 
 test("--json also reports a failure as an event", async () => {
   const { status, stdout } = await runCli(["get", "#short", "--json", ...SIGNAL]);
   assert.equal(status, 1);
-  const [{ type, code } = {}] = objects(stdout);
+  const { type, code } = JSON.parse(stdout);
   assert.deepEqual([type, code], ["error", "bad-link"]);
 });

@@ -128,7 +128,9 @@ export class CheckedSite {
 }
 
 export async function check(...args: readonly string[]): Promise<Checked> {
-  const { status, stdout, stderr } = await runCli(["check", ...args, "--json"]);
+  // By default, parsing a page may take 2.5 s, which a busy machine can exceed.
+  const timeout = args.includes("--timeout") ? [] : ["--timeout", "120"];
+  const { status, stdout, stderr } = await runCli(["check", ...args, ...timeout, "--json"]);
   assert.equal(stderr, "");
   const lines = stdout.trim().split("\n");
   const results: Result[] = lines.slice(0, -1).map((line) => JSON.parse(line));

@@ -1,16 +1,13 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, type TestContext, test } from "node:test";
+import { type TestContext, test } from "node:test";
 import type { CheckId } from "#sdk/cli/check/checklist.ts";
 import { type Checked, CheckedSite, type SiteOptions } from "#test/support/cli/check-stage.ts";
 import { filesIn } from "#test/support/cli/run-cli.ts";
-import { endSoon } from "#test/support/end-soon.ts";
 import { fullTest } from "#test/support/full.ts";
 import { signedToken, TOKEN_SECRET } from "#test/support/signaling/tokens.ts";
 import { buildWithVite } from "#test/support/vite-app.ts";
-
-after(endSoon);
 
 const NO_TRANSFER = ["--skip", "transfer"];
 const peers = (options: string) =>
@@ -41,7 +38,7 @@ function assertSays({ results, output }: Checked, id: CheckId, status: string, w
 const pathOf = (site: CheckedSite, test: (path: string) => boolean) =>
   [...site.origin.files.keys()].find((path) => path.startsWith("/assets/") && test(path)) ?? assert.fail();
 
-test("a bundled app is checked without flags, and its missing or blocked files are named", async (t) => {
+fullTest("a bundled app is checked without flags, and its missing or blocked files are named", async (t) => {
   const site = await deploy(t, { "main.js": peers('signal: SIGNAL, manifest: "/rivulet.json"') });
   site.csp("default-src 'self'; connect-src 'self' SIGNAL");
   const checked = await site.check(...NO_TRANSFER);
@@ -102,7 +99,7 @@ fullTest("what an app computes is asked for by its flag, and the other options a
   for (const id of ["scripts", "manifest", "token"] as const) assertSays(whole, id, "ok", /./);
 });
 
-fullTest("a page that uses the script tag's class is checked by the options in its code", async (t) => {
+test("a page that uses the script tag's class is checked by the options in its code", async (t) => {
   const site = await CheckedSite.start(t, { server: { tokenSecret: TOKEN_SECRET } });
   const token = await signedToken({});
   const page = (...options: string[]) => {

@@ -44,7 +44,8 @@ test("a TURN server that allocates and relays nothing fails the relay", async (t
   const coturn = await Coturn.start(SECRET, { addresses: ["127.0.0.1"], configuration: `${folder}/conf` });
   t.after(() => coturn.dispose());
   const site = await CheckedSite.start(t, { server: { turnUrls: [coturn.url()], turnSecret: SECRET } });
-  assert.deepEqual((await site.check()).problems, ["failed relay"]);
+  // The transfer is given up after the timeout.
+  assert.deepEqual((await site.check("--timeout", "10")).problems, ["failed relay"]);
 });
 
 test("the built command follows a redirect to HTTPS, and needs trusted certificates", async (t) => {
@@ -64,7 +65,8 @@ test("the built command follows a redirect to HTTPS, and needs trusted certifica
   assert.match(results.get("websocket")?.fix ?? "", /valid certificate/);
 
   const env = { NODE_EXTRA_CA_CERTS: certPath };
-  const { status, stdout } = await startCli(t, ["check", `${site.origin.url}/old`], env).ended;
+  const { status, stdout } = await startCli(t, ["check", `${site.origin.url}/old`, "--timeout", "120"], env)
+    .ended;
   assert.equal(status, 0, stdout);
   assert.match(stdout, /^ok +page +\S+ redirects to https:.*\nok +https .*\n\n0 failed, 0 warnings, 18 ok/s);
 });

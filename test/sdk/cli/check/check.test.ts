@@ -2,19 +2,17 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { WebSocketServer } from "ws";
 import { CHECK_IDS } from "#sdk/cli/check/checklist.ts";
 import { sriHash } from "#sdk/cli/csp-policy.ts";
 import { type Checked, CheckedSite, check, noise } from "#test/support/cli/check-stage.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";
-import { endSoon } from "#test/support/end-soon.ts";
+import { setVariable } from "#test/support/cli/set-variable.ts";
 import { fullTest } from "#test/support/full.ts";
 import { httpUrl } from "#test/support/signaling/running-server.ts";
 import { signedToken, TOKEN_SECRET } from "#test/support/signaling/tokens.ts";
-
-after(endSoon);
 
 const NO_TRANSFER = ["--skip", "transfer"];
 
@@ -183,8 +181,7 @@ test("a token reaches only the signaling server, and no secret is printed", asyn
 
 fullTest("a token from the environment goes only to a server that the user named", async (t) => {
   const site = await CheckedSite.start(t, { server: { tokenSecret: TOKEN_SECRET } });
-  process.env.RIVULET_TOKEN = await signedToken({});
-  t.after(() => delete process.env.RIVULET_TOKEN);
+  setVariable(t, "RIVULET_TOKEN", await signedToken({}));
   assert.match((await site.check(...NO_TRANSFER)).output, /token-missing/);
   assert.match(
     (await site.check("--signal", site.server.url, ...NO_TRANSFER)).output,
@@ -205,7 +202,8 @@ fullTest(
     );
     site.attribute("data-signal", cdn.url.replace("http", "ws"));
     site.attribute("data-token", "s3cret/+token");
-    const { stdout } = await runCli(["check", site.origin.url.replace("//", "//ann:passw0rd@")]);
+    const url = site.origin.url.replace("//", "//ann:passw0rd@");
+    const { stdout } = await runCli(["check", url, "--timeout", "120"]);
     assert.match(stdout, /\(token-invalid\): <U\+001B>\[2J… Fix/);
     assert.ok(cdn.log.requests().length > 0);
     for (const { headers } of cdn.log.requests()) assert.equal(headers.authorization, undefined);
@@ -237,7 +235,8 @@ fullTest("silent, stalled and endless responses, and a slow regular expression, 
   assert.match((await site.check(...NO_TRANSFER)).results.get("staleness")?.message ?? "", /^Other bytes/);
   site.attribute("data-ignore-path", "(a+)+b");
   site.edit("/index.html", "/photo.jpg", `/${"a".repeat(60)}`);
-  assert.deepEqual((await site.check(...NO_TRANSFER)).problems, ["failed manifest"]);
+  // Matching gets a quarter of the timeout.
+  assert.deepEqual((await site.check("--timeout", "16", ...NO_TRANSFER)).problems, ["failed manifest"]);
 });
 
 test("wrong usage ends with 2, and repeats no secret", async () => {

@@ -1,18 +1,25 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 
-const LARGE = Buffer.alloc(4 * MIB);
+const LARGE = 4 * MIB;
 const EARLY = /<script src="[^"]*rivulet-early\.js"[^>]*><\/script>/;
 const page = (head: string, body = "") =>
   `<!doctype html><html><head><meta charset="utf-8">${head}</head><body>${body}</body>`;
 
-/** Also checks that a second run changes nothing, and that `--remove` restores each page. */
-async function prepared(t: TestContext, files: Record<string, string | Buffer>, ...flags: string[]) {
-  const folder = plant(t, files);
+/**
+ * Also checks that a second run changes nothing, and that `--remove` restores each page.
+ * @param files the text of each, or the size of a sparse file
+ */
+async function prepared(t: TestContext, files: Record<string, string | number>, ...flags: string[]) {
+  const entries = Object.entries(files);
+  const folder = plant(t, Object.fromEntries(entries.map(([name, content]) => [name, `${content}`])));
+  for (const [name, content] of entries)
+    if (typeof content === "number") truncateSync(join(folder, name), content);
   const prepare = () =>
     runCli(["prepare", folder, "--signal", "wss://signal.example", "--base", "/", ...flags]);
   const names = Object.keys(files).filter((name) => name.endsWith(".html"));
@@ -40,7 +47,7 @@ test("a loader's files are found by their names, and the tag runs before that lo
     "Build/game.loader.js": 'import("./framework.js")',
     "Build/framework.js": 'fetch(folder + "game.wasm")',
     "Build/game.data.br": LARGE,
-    "Build/game.wasm": Buffer.alloc(5 * MIB),
+    "Build/game.wasm": 5 * MIB,
     "Build/game.wasm.gz": LARGE,
     "photo.jpg": LARGE,
   });
@@ -63,22 +70,25 @@ test("the tag is deferred if only modules load the file", async (t) => {
   assert.ok(pages["index.html"]?.includes(`${tagOf()}${module}`));
 });
 
-test("data that nothing names belongs to the pages above it, and many files become their folder", async (t) => {
-  const models = Array.from({ length: 9 }, (_, at) => [`viewer/models/${at}.glb`, LARGE]);
-  const script = "<script>load(location.hash)</script>";
-  const { filesOf } = await prepared(t, {
-    ...Object.fromEntries(models),
-    "viewer/index.html": page(script),
-    "viewer/setup.zip": LARGE,
-    "viewer/text.html": page(""),
-    "blog/index.html": page(script),
-  });
-  assert.deepEqual(["viewer/index.html", "viewer/text.html", "blog/index.html"].map(filesOf), [
-    "/viewer/models/",
-    undefined,
-    undefined,
-  ]);
-});
+fullTest(
+  "data that nothing names belongs to the pages above it, and many files become their folder",
+  async (t) => {
+    const models = Array.from({ length: 9 }, (_, at) => [`viewer/models/${at}.glb`, LARGE]);
+    const script = "<script>load(location.hash)</script>";
+    const { filesOf } = await prepared(t, {
+      ...Object.fromEntries(models),
+      "viewer/index.html": page(script),
+      "viewer/setup.zip": LARGE,
+      "viewer/text.html": page(""),
+      "blog/index.html": page(script),
+    });
+    assert.deepEqual(["viewer/index.html", "viewer/text.html", "blog/index.html"].map(filesOf), [
+      "/viewer/models/",
+      undefined,
+      undefined,
+    ]);
+  },
+);
 
 test("of files with one name, a page gets that in its own folder", async (t) => {
   const game = page('<script>fetch("game.data")</script>');
@@ -102,13 +112,13 @@ test("a page with a large video may register the Service Worker early, and its e
   assert.ok(pages["index.html"]?.includes('<video><source src="my film.mp4"></video>'));
 });
 
-for (const setting of [
+for (const setting of casesOf([
   "consent=required",
   "store=memory",
   "worker=off",
   "worker=/sw.js",
   "auth-headers=authorization",
-])
+]))
   test(`with ${setting}, nothing registers the Service Worker early`, async (t) => {
     assert.equal((await prepared(t, FILM, "--set", setting, "--set", "token=t")).tagOf(), undefined);
   });

@@ -5,6 +5,8 @@ import { HtmlPage } from "#sdk/cli/prepare/html-page.ts";
 import { detectRoot } from "#sdk/cli/prepare/page-urls.ts";
 import { preparePage, restorePage, type SiteSetup } from "#sdk/cli/prepare/prepare-page.ts";
 import { fc } from "#test/support/fast-check.ts";
+import { isFull } from "#test/support/full.ts";
+import { SEED } from "#test/support/seeds.ts";
 
 const SETUP: SiteSetup = {
   root: "/",
@@ -102,7 +104,7 @@ const MARKUP = [
   '<meta http-equiv="Content-Security-Policy" content="img-src *">',
 ];
 
-test("any markup, after any runs, is restored byte for byte", () => {
+test(`any markup, after any runs, is restored byte for byte (seed ${SEED})`, () => {
   const patient = { ...SETUP, root: undefined, attributes: new Map([["data-patience-ms", "900"]]) };
   const property = fc.property(
     fc.array(fc.constantFrom(...MARKUP), { maxLength: 16, size: "max" }),
@@ -113,7 +115,7 @@ test("any markup, after any runs, is restored byte for byte", () => {
       assert.deepEqual(restore(setups.reduce((bytes, setup) => prepare(bytes, setup).bytes, built)), built);
     },
   );
-  fc.assert(property, { numRuns: 300, seed: 68 });
+  fc.assert(property, { numRuns: isFull ? 300 : 60 });
 });
 
 test("a page that is compressed, or in an unknown encoding, is left alone and reported", () => {

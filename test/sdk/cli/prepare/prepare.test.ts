@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { brotliDecompressSync, gunzipSync, gzipSync } from "node:zlib";
 import { RETIRING_WORKER } from "#sdk/cli/prepare/retiring-worker.ts";
 import { parseManifest } from "#sdk/content/manifest.ts";
-import { fullTest } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { filesIn, plant, runCli } from "../../../support/cli/run-cli.ts";
 
 const PAGE = '<!doctype html><title>x</title><img src="/a.jpg">';
@@ -95,7 +95,7 @@ test("after an error no file has changed, and none is left over", async (t) => {
     [(folder: string) => mkdirSync(join(folder, "rivulet.js")), /rivulet.js is not a regular file/],
     [(folder: string) => mkdirSync(join(folder, "rivulet.json")), /rivulet.json" is not a regular file/],
   ] as const;
-  for (const [obstruct, message] of obstacles) {
+  for (const [obstruct, message] of casesOf(obstacles, 2)) {
     const folder = plant(t, SITE);
     obstruct(folder);
     const before = snapshot(folder);
@@ -135,7 +135,7 @@ test("a site's own Service Worker is noticed, and the tag names it once it impor
       },
     ],
   ] as const;
-  for (const [name, files] of sites) {
+  for (const [name, files] of casesOf(sites, 2)) {
     const folder = plant(t, { ...SITE, ...files, [name]: '// importScripts("/rivulet-sw.js");' });
     const { stderr } = await prepare(folder);
     assert.ok(
@@ -203,11 +203,11 @@ test("--remove gives back the build byte for byte, but for a Service Worker that
 });
 
 test("--remove changes nothing while a page needs the scripts", async (t) => {
-  for (const html of [
+  for (const html of casesOf([
     '<script src="/rivulet.js"></script>',
     '<script src="rivulet-hls.js?v=2"></script>',
     '<img data-rivulet="/a.jpg">',
-  ]) {
+  ])) {
     const folder = plant(t, { ...SITE, "own.html": PAGE + html });
     await prepare(folder);
     const before = snapshot(folder);

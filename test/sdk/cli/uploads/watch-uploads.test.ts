@@ -5,7 +5,8 @@ import { test } from "node:test";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
 import { QUIET_MS, UploadTracker } from "#sdk/cli/uploads/upload-tracker.ts";
 import { listFiles } from "#sdk/platform/node/list-files.ts";
-import { plant, runCli, startCli } from "../../../support/cli/run-cli.ts";
+import { startCommand } from "#test/support/cli/start-command.ts";
+import { plant, runCli } from "../../../support/cli/run-cli.ts";
 
 async function completeIn(directory: string, tracker: UploadTracker, nowMs: number): Promise<string[]> {
   return tracker.complete((await listFiles({ directory })).files, nowMs).map(({ name }) => name);
@@ -45,7 +46,7 @@ test("a file that changes or vanishes while it is hashed is left out, and the ot
 
 test("--watch-uploads keeps an ordinary manifest up to date until it is stopped", async (t) => {
   const folder = plant(t);
-  const watcher = startCli(t, ["manifest", "--watch-uploads", folder, "--no-cache"]);
+  const watcher = startCommand(t, ["manifest", "--watch-uploads", folder, "--no-cache"]);
   await watcher.said(/^0 file/m);
   writeFileSync(join(folder, "a.jpg"), "a");
   await watcher.said(/^1 file/m);

@@ -3,8 +3,11 @@ import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { runCommandLine } from "#sdk/cli/command-line.ts";
 import { type Manifest, parseManifest } from "#sdk/content/manifest.ts";
+import { startCommand } from "#test/support/cli/start-command.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 import { plant, startCli } from "../../../support/cli/run-cli.ts";
 import { firsts, playlist, put, segment } from "../../../support/cli/watch-stage.ts";
 
@@ -15,7 +18,7 @@ async function untilManifest(location: string, says: (manifest: Manifest) => boo
       const manifest = parseManifest(readFileSync(location, "utf8"));
       if (says(manifest)) return manifest;
     }
-    await new Promise(setImmediate);
+    await sleep(2);
   }
 }
 
@@ -72,7 +75,7 @@ test("--keep, --base, --out and --exclude work with --watch", async (context) =>
   const out = join(plant(context), "live.json");
   for (let index = 0; index < 4; index++) next();
   const options = ["--keep", "2", "--base", "https://cdn.example/live", "--out", out, "--exclude", "*-3.m4s"];
-  const watcher = startCli(context, ["manifest", folder, "--watch", ...options]);
+  const watcher = startCommand(context, ["manifest", folder, "--watch", ...options]);
   const manifest = await untilManifest(out, lists("segment-2.m4s"));
   assert.equal(manifest.base, "https://cdn.example/live/");
   assert.deepEqual(Object.keys(firsts(manifest)), ["segment-1.m4s", "segment-2.m4s"]);
@@ -86,8 +89,8 @@ test("another file in the manifest's place is replaced, and that is reported", a
   const { folder, next, out } = packager(context);
   put(folder, "rivulet.json", "{");
   const name = next();
-  const watcher = startCli(context, ["manifest", "--watch", folder]);
-  while (readFileSync(out, "utf8") === "{") await new Promise((resolve) => setTimeout(resolve, 5));
+  const watcher = startCommand(context, ["manifest", "--watch", folder]);
+  await waitFor(() => readFileSync(out, "utf8") !== "{");
   await untilManifest(out, lists(name));
   const { status, stderr } = await watcher.stop("SIGTERM");
   assert.equal(status, 0);

@@ -1,15 +1,16 @@
-import "../../support/own-process.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { after, type TestContext, test } from "node:test";
 import { openNodePlatform } from "#sdk/platform/node/peer-platform.ts";
-import { plant, runCli, runProgram, startCli } from "../../support/cli/run-cli.ts";
+import { startCommand } from "#test/support/cli/start-command.ts";
+import { plant } from "../../support/cli/run-cli.ts";
 import { openGuardedSite, PAID } from "../../support/client/guarded-site.ts";
 import { bytesIn, peersHave } from "../../support/client/site.ts";
 import { endSoon } from "../../support/end-soon.ts";
-import { fullTest } from "../../support/full.ts";
 import { signedToken } from "../../support/signaling/tokens.ts";
 import { waitFor } from "../../support/wait-for.ts";
+
+after(endSoon);
 
 async function seedArguments(
   t: TestContext,
@@ -35,41 +36,20 @@ async function seedArguments(
   ];
 }
 
-test("--guard needs a URL and a token, and excludes --listen", async () => {
-  const url = "https://cdn.example/rivulet.json";
-  for (const [args, message] of [
-    [["--guard", "rivulet.json", "--token", "t"], /--guard must be the manifest's URL/],
-    [["--guard", url], /--guard needs a token/],
-    [["--guard", url, "--token", "t", "--listen", "4000"], /cannot be combined with --listen/],
-  ] as const) {
-    const { status, stderr } = await runCli([
-      "seed",
-      ".",
-      "--manifest",
-      "m.json",
-      "--signal",
-      "ws://signal.invalid",
-      ...args,
-    ]);
-    assert.notEqual(status, 0);
-    assert.match(stderr, message);
-  }
-});
-
-fullTest("a guarded seeder ends with an error when the server checks no tokens", async (t) => {
-  const { status, stderr } = await runProgram(await seedArguments(t, await openGuardedSite(t, {})));
+test("a guarded seeder ends with an error when the server checks no tokens", async (t) => {
+  const { status, stderr } = await startCommand(t, await seedArguments(t, await openGuardedSite(t, {})))
+    .ended;
   assert.equal(status, 1);
   assert.match(stderr, /needs a signaling server that checks tokens/);
 });
 
-// The last one, because it ends the process.
-fullTest("a guarded seeder serves an admitted viewer", async (t) => {
+test("a guarded seeder serves an admitted viewer", async (t) => {
   const site = await openGuardedSite(t);
-  const seeder = startCli(t, await seedArguments(t, site));
+  const seeder = startCommand(t, await seedArguments(t, site));
   await seeder.said(/knows this peer/);
   await waitFor(() => site.server.stats().members === 1);
   const platform = await openNodePlatform();
-  t.after(() => platform.close().then(endSoon));
+  t.after(() => platform.close());
   const { rivulet, watch } = await site.member(
     "ann",
     { patienceMs: 60_000 },
