@@ -15,7 +15,7 @@ import { focused, press, says, shownLink } from "./support/share-visitors.ts";
 
 /*
  * The share page in a browser, with a share that does what it is told: states that real ones are in only for a moment, or
- * when something breaks. Real ones are in test/e2e/share/share-page.test.ts.
+ * when something breaks. Real ones are in test/e2e/share/share-page.full.test.ts.
  */
 
 let demo: FakeDemo;

@@ -102,28 +102,6 @@ export async function dropFromDisk({ page }: DemoPage, files: readonly string[])
   await page.waitForSelector(">>> .full", { visible: true });
 }
 
-const PIXELS_PER_SQUARE = 4;
-
-/** The QR code on the page, as a camera would have it. */
-export async function qrBitmap({
-  page,
-}: DemoPage): Promise<{ width: number; height: number; data: Uint8Array }> {
-  const { size, path } = await page.$eval(">>> .qr", (code) => ({
-    size: Number(code.getAttribute("viewBox")?.split(" ")[2]),
-    path: code.querySelector("path")?.getAttribute("d") ?? "",
-  }));
-  const width = size * PIXELS_PER_SQUARE;
-  const data = new Uint8Array(width * width * 4).fill(255);
-  for (const [, left, top] of path.matchAll(/M(\d+) (\d+)h1v1h-1z/g)) {
-    for (let pixel = 0; pixel < PIXELS_PER_SQUARE ** 2; pixel++) {
-      const x = Number(left) * PIXELS_PER_SQUARE + (pixel % PIXELS_PER_SQUARE);
-      const y = Number(top) * PIXELS_PER_SQUARE + Math.floor(pixel / PIXELS_PER_SQUARE);
-      data.fill(0, (y * width + x) * 4, (y * width + x) * 4 + 3);
-    }
-  }
-  return { width, height: width, data };
-}
-
 /** Whenever the page asks for a folder, this visitor picks "picked"; no program can use the dialog. */
 export function pickOwnFolder({ page }: DemoPage): Promise<void> {
   return page.evaluate(() => {

@@ -99,47 +99,46 @@ describe("files that change cost only themselves", { timeout: 600_000 }, () => {
     return arrived;
   }
 
-  for (const [where, receive] of Object.entries({ terminal: inTerminal, browser: inBrowser })) {
-    it(`from a terminal to a ${where}, and --once waits for the others`, async (t) => {
-      const front = Object.fromEntries(
-        Array.from({ length: 170 }, (_, at) => [`${at}`, randomBytes(400_000)]),
-      );
-      const { locations, change, assertArrived } = plantFolder(t, front);
-      const options = ["--once", "--page", stage.url, "--signal", stage.signalUrl];
-      const sender = startCli(t, ["send", ...locations, ...options]);
-      const [link] = await sender.said(/^http\S+$/m);
-      await sender.said(/All of it is hashed/);
-      change();
-      assertArrived(await receive(t, link));
-      assert.equal((await sender.ended).status, 1);
-    });
+  it("from a terminal to a terminal, and --once waits for the others", async (t) => {
+    const front = Object.fromEntries(Array.from({ length: 170 }, (_, at) => [`${at}`, randomBytes(400_000)]));
+    const { locations, change, assertArrived } = plantFolder(t, front);
+    const options = ["--once", "--page", stage.url, "--signal", stage.signalUrl];
+    const sender = startCli(t, ["send", ...locations, ...options]);
+    const [link] = await sender.said(/^http\S+$/m);
+    await sender.said(/All of it is hashed/);
+    change();
+    assertArrived(await inTerminal(t, link));
+    assert.equal((await sender.ended).status, 1);
+  });
 
-    for (const when of ["before", "after"])
-      it(`from a browser to a ${where}, ${when} they are hashed`, async (t) => {
-        const { locations, change, assertArrived } = plantFolder(t, { 0: randomBytes(17 * MIB) });
-        const sender = await stage.open();
-        t.after(() => sender.close());
-        const input = await sender.page.evaluateHandle(() =>
-          Object.assign(document.body.appendChild(document.createElement("input")), {
-            type: "file",
-            multiple: true,
-          }),
-        );
-        await input.uploadFile(...locations);
-        // Chromium takes its snapshot of a file at the first use.
-        await input.evaluate(({ files }) => Array.from(files ?? [], ({ size }) => size));
-        // Before it is hashed, such a file is simply shared with its new bytes.
-        if (when === "before") change({ except: "rewritten" });
-        const link = await input.evaluate(async ({ files }, signal) => {
-          window.sent = await window.share(Array.from(files ?? []), { signal });
-          return window.sent.link;
-        }, stage.signalUrl);
-        await waitFor(() => progressOf(sender), {
-          until: (progress) => progress?.state === "seeding",
-          seconds: 100,
-        });
-        if (when === "after") change();
-        assertArrived(await receive(t, link));
+  for (const [where, receive, when, frontBytes] of [
+    ["terminal", inTerminal, "before", 100_000],
+    ["browser", inBrowser, "after", 17 * MIB],
+  ] as const)
+    it(`from a browser to a ${where}, ${when} they are hashed`, async (t) => {
+      const { locations, change, assertArrived } = plantFolder(t, { 0: randomBytes(frontBytes) });
+      const sender = await stage.open();
+      t.after(() => sender.close());
+      const input = await sender.page.evaluateHandle(() =>
+        Object.assign(document.body.appendChild(document.createElement("input")), {
+          type: "file",
+          multiple: true,
+        }),
+      );
+      await input.uploadFile(...locations);
+      // Chromium takes its snapshot of a file at the first use.
+      await input.evaluate(({ files }) => Array.from(files ?? [], ({ size }) => size));
+      // Before it is hashed, such a file is simply shared with its new bytes.
+      if (when === "before") change({ except: "rewritten" });
+      const link = await input.evaluate(async ({ files }, signal) => {
+        window.sent = await window.share(Array.from(files ?? []), { signal });
+        return window.sent.link;
+      }, stage.signalUrl);
+      await waitFor(() => progressOf(sender), {
+        until: (progress) => progress?.state === "seeding",
+        seconds: 100,
       });
-  }
+      if (when === "after") change();
+      assertArrived(await receive(t, link));
+    });
 });

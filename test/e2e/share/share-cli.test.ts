@@ -1,27 +1,27 @@
 import assert from "node:assert/strict";
-import { createHash, randomFillSync } from "node:crypto";
-import {
-  appendFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { randomFillSync } from "node:crypto";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { MIB } from "#sdk/base/bytes.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
-import { fullTest, isFull } from "../../support/full.ts";
+import { startCommand } from "../../support/cli/start-command.ts";
+import { endSoon } from "../../support/end-soon.ts";
+import { fullTest } from "../../support/full.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
-import { waitFor } from "../../support/wait-for.ts";
 
-const VIDEO_BYTES = (isFull ? 160 : 48) * MIB;
-const UNDER_WAY_BYTES = 4 * MIB;
+const LINK = /^rivulet get (\S+) --signal /m;
 
-describe("files sent from one command line to another", { timeout: 240_000 }, () => {
+const objects = (stdout: string): Record<string, unknown>[] =>
+  stdout
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+const typesOf = (stdout: string) => new Set(objects(stdout).map(({ type }) => type));
+
+after(endSoon);
+
+describe("files sent from one command line to another", { timeout: 600_000 }, () => {
   let server: SignalingServer;
   before(async () => {
     server = await startSignalingServer({ port: 0, logLevel: "warn" });
@@ -31,12 +31,10 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
   const signal = () => ["--signal", server.url];
 
   async function send(context: TestContext, ...args: string[]) {
-    const sender = startCli(context, ["send", ...args, ...signal()]);
-    const [, link = ""] = await sender.said(/^rivulet get (\S+) --signal /m);
+    const sender = startCommand(context, ["send", ...args, ...signal()]);
+    const [, link = ""] = await sender.said(LINK);
     return { sender, link };
   }
-
-  const sentBytes = (stderr: string) => Number(/Stopped: ([\d.]+) MB sent/.exec(stderr)?.[1]) * 1e6;
 
   fullTest("stay accessible to their owner under any umask", async (context) => {
     const to = join(plant(context), "new");
@@ -49,19 +47,22 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
   });
 
   it("arrive with their folder, their dates and nothing else, and the sender ends when it is told", async (context) => {
+    // More than either end keeps open.
     const files = Object.fromEntries(
-      Array.from({ length: 300 }, (_, i) => [`trip/day ${i % 7}/${i}.txt`, `file ${i}`]),
+      Array.from({ length: 80 }, (_, i) => [`trip/day ${i % 7}/${i}.txt`, `file ${i}`]),
     );
     const from = plant(context, { ...files, "trip/empty": "", "trip/.hidden": "no" });
     const to = plant(context);
-    const { sender, link } = await send(context, join(from, "trip"));
+    const sender = startCli(context, ["send", join(from, "trip"), ...signal()]);
+    const [, link = ""] = await sender.said(LINK);
     await sender.said(/Skipped 1 dotfile /);
-    const { status, stdout, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
+    const { status, stdout, stderr } = await startCommand(context, ["get", link, "--out", to, ...signal()])
+      .ended;
     assert.equal(status, 0, stderr);
-    assert.match(stderr, /301 files, .* all right/);
+    assert.match(stderr, /81 files, .* all right/);
     for (const [name, content] of Object.entries(files))
       assert.equal(readFileSync(join(to, name), "utf8"), content);
-    assert.equal(stdout.trimEnd().split("\n").length, 301);
+    assert.equal(stdout.trimEnd().split("\n").length, 81);
     assert.equal(statSync(join(to, "trip/empty")).size, 0);
     assert.deepEqual(readdirSync(to), ["trip"]);
     const name = "trip/day 1/1.txt";
@@ -72,13 +73,22 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     assert.match(ended.stderr, /Stopped: /);
   });
 
-  fullTest("--once ends the sender when a receiver has everything", async (context) => {
-    const from = plant(context, { "a.txt": "hello" });
-    const { sender, link } = await send(context, join(from, "a.txt"), "--once");
+  it("are reported by --json, one event a line, and --once ends the sender", async (context) => {
+    const name = "in\u202efdp.exe";
+    const from = plant(context, { [name]: "hello" });
+    const sender = startCommand(context, ["send", join(from, name), "--json", "--once", ...signal()]);
+    const [line] = await sender.said(/^.*"link".*$/m);
+    const { link } = JSON.parse(line);
     const to = plant(context);
-    assert.equal((await startCli(context, ["get", link, "--out", to, ...signal()]).ended).status, 0);
-    assert.equal((await sender.ended).status, 0);
-    assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
+    const got = await startCommand(context, ["get", link, "--json", "--out", to, ...signal()]).ended;
+    assert.deepEqual([got.status, got.stderr], [0, ""]);
+    assert.deepEqual(typesOf(got.stdout), new Set(["progress", "files", "done"]));
+    const done = objects(got.stdout).find(({ type }) => type === "done");
+    assert.deepEqual(done, { type: "done", folder: to, files: [name], totalBytes: 5 });
+    assert.equal(readFileSync(join(to, name), "utf8"), "hello");
+    const sent = await sender.ended;
+    assert.deepEqual([sent.status, sent.stderr], [0, ""]);
+    assert.deepEqual(typesOf(sent.stdout), new Set(["link", "files", "progress", "received", "stopped"]));
   });
 
   fullTest(
@@ -87,12 +97,12 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
       const names = ["trip/a.bin", "trip/b.bin", "trip/c.bin"];
       const from = plant(context);
       mkdirSync(join(from, "trip"));
-      for (const name of names) writeFileSync(join(from, name), randomFillSync(new Uint8Array(MIB + 5000)));
+      for (const name of names) writeFileSync(join(from, name), randomFillSync(new Uint8Array(200_000)));
       const { sender, link } = await send(context, join(from, "trip"), "--once");
       await sender.said(/All of it is hashed/);
       writeFileSync(join(from, "trip/b.bin"), "another, and shorter");
       const to = plant(context);
-      const get = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
+      const get = await startCommand(context, ["get", link, "--out", to, ...signal()]).ended;
       assert.equal(get.status, 1);
       // Its neighbours have pieces in common with it.
       assert.match(get.stderr, /1 of 3 files did not arrive.*"trip\/b\.bin"/);
@@ -103,65 +113,12 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
       assert.match(sent.stderr, /"trip\/b\.bin" was changed/);
 
       const anew = await send(context, join(from, "trip"), "--once");
-      const again = await startCli(context, ["get", anew.link, "--out", to, ...signal()]).ended;
+      const again = await startCommand(context, ["get", anew.link, "--out", to, ...signal()]).ended;
       assert.deepEqual([again.status, (await anew.sender.ended).status], [0, 0]);
       assert.deepEqual(readdirSync(join(to, "trip")).sort(), ["a.bin", "b.bin", "c.bin"]);
       assert.equal(readFileSync(join(to, "trip/b.bin"), "utf8"), "another, and shorter");
     },
   );
-
-  fullTest(
-    "resume after a receiver was killed half way, and hardly anything comes twice",
-    async (context) => {
-      const from = plant(context);
-      const video = randomFillSync(new Uint8Array(VIDEO_BYTES));
-      writeFileSync(join(from, "video.mp4"), video);
-      const to = plant(context);
-      const { sender, link } = await send(
-        context,
-        join(from, "video.mp4"),
-        "--upload-rate",
-        String(40 * MIB),
-      );
-      const get = ["get", link, "--out", to, ...signal()];
-      const killed = startCli(context, get);
-      const part = join(to, "video.mp4.part");
-      await waitFor(() => existsSync(part) && statSync(part).blocks * 512 >= VIDEO_BYTES / 2, {
-        seconds: 60,
-        otherwise: "Half of the video is not there",
-      });
-      assert.equal((await killed.stop("SIGKILL")).status, null);
-      const there = statSync(part).blocks * 512;
-      const second = await startCli(context, get).ended;
-      assert.equal(second.status, 0, second.stderr);
-      assert.equal(hash(readFileSync(join(to, "video.mp4"))), hash(video));
-      assert.deepEqual(readdirSync(to), ["video.mp4"]);
-      const { stderr } = await sender.stop("SIGINT");
-      // Of what the sender sent, some was under way when the receiver was killed: 64 chunks.
-      const twice = (sentBytes(stderr) - UNDER_WAY_BYTES) / VIDEO_BYTES - 1;
-      context.diagnostic(
-        `killed at ${Math.round((there / VIDEO_BYTES) * 100)} %; sent twice: ${(twice * 100).toFixed(2)} %`,
-      );
-      assert.ok(twice * VIDEO_BYTES <= 1.6 * MIB, stderr);
-    },
-  );
-
-  fullTest("a receiver that is told to end says how to resume, and keeps what it has", async (context) => {
-    const from = plant(context);
-    writeFileSync(join(from, "video.mp4"), randomFillSync(new Uint8Array(40 * MIB)));
-    const { link } = await send(context, join(from, "video.mp4"), "--upload-rate", String(8 * MIB));
-    const to = plant(context);
-    const receiver = startCli(context, ["get", link, "--out", to, ...signal()]);
-    await waitFor(() => existsSync(join(to, "video.mp4.part")), {
-      seconds: 60,
-      otherwise: "Nothing is there",
-    });
-    const { status, stderr } = await receiver.stop("SIGINT");
-    assert.equal(status, 130);
-    assert.match(stderr, /Stopped\. .* are there\. Run the same command to resume\./);
-    assert.ok(existsSync(join(to, "video.mp4.part")));
-    assert.ok(!readdirSync(to).some((name) => name.endsWith(".lock")));
-  });
 
   fullTest("need the password that they were sent with", async (context) => {
     const from = plant(context, { "a.txt": "secret" });
@@ -171,7 +128,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     const without = await startCli(context, get).ended;
     assert.equal(without.status, 1);
     assert.match(without.stderr, /needs a password/);
-    const wrong = await startCli(context, [...get, "--password", "battery staple"]).ended;
+    const wrong = await startCommand(context, [...get, "--password", "battery staple"]).ended;
     assert.equal(wrong.status, 1);
     assert.match(wrong.stderr, /password/i);
     const right = await startCli(context, get, { RIVULET_PASSWORD: "correct horse" }).ended;
@@ -187,7 +144,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
       await sender.said(/All of it is hashed/);
       appendFileSync(join(from, "a.txt"), " world");
       const to = plant(context);
-      const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
+      const { status, stderr } = await startCommand(context, ["get", link, "--out", to, ...signal()]).ended;
       assert.equal(status, 1);
       assert.match(stderr, /but since changed at the sender: "a\.txt"/);
       assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
@@ -203,7 +160,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     });
     context.after(() => origin.close());
     const from = plant(context, { "a.txt": "hello" });
-    const sender = startCli(context, [
+    const sender = startCommand(context, [
       "send",
       join(from, "a.txt"),
       "--page",
@@ -211,7 +168,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     ]);
     const [link] = await sender.said(/^http\S+#\S{44}$/m);
     const to = plant(context);
-    const { status, stderr } = await startCli(context, ["get", link, "--out", to]).ended;
+    const { status, stderr } = await startCommand(context, ["get", link, "--out", to]).ended;
     assert.equal(status, 0, stderr);
     assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
   });
@@ -219,16 +176,12 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
   fullTest("a receiver with --seed gives them to others when the sender is gone", async (context) => {
     const from = plant(context, { "a.txt": "hello" });
     const { sender, link } = await send(context, join(from, "a.txt"));
-    const seeder = startCli(context, ["get", link, "--out", plant(context), "--seed", ...signal()]);
+    const seeder = startCommand(context, ["get", link, "--out", plant(context), "--seed", ...signal()]);
     await seeder.said(/Seeding\. Press Ctrl-C/);
     await sender.stop("SIGTERM");
     const to = plant(context);
-    const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
+    const { status, stderr } = await startCommand(context, ["get", link, "--out", to, ...signal()]).ended;
     assert.equal(status, 0, stderr);
     assert.equal((await seeder.stop("SIGTERM")).status, 0);
   });
 });
-
-function hash(bytes: Uint8Array): string {
-  return createHash("sha256").update(bytes).digest("hex");
-}

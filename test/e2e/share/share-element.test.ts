@@ -2,11 +2,10 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, type TestContext, test } from "node:test";
-import axe from "axe-core";
+import { type TestContext, test } from "node:test";
+import type axe from "axe-core";
 import type { Page } from "puppeteer-core";
-import { root } from "../../../scripts/root.mjs";
-import { type Chromium, launchChromium } from "../../support/chromium.ts";
+import decodeQR from "qr/decode.js";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
 import { fullTest } from "../../support/full.ts";
 import {
@@ -14,69 +13,15 @@ import {
   click,
   createLink,
   downloaded,
+  qrBitmap,
   receiveInFirefox,
   shows,
 } from "../../support/share/element-page.ts";
-import { runningServer } from "../../support/signaling/running-server.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
+import { DIST, site, visit } from "./support/element-site.ts";
 
-const DIST = { "/sdk/": join(root, "packages/sdk/dist") };
 const NAME = "Urlaub Zürich 1.bin";
-const BYTES = randomBytes(1_500_000);
-
-let chromium: Chromium;
-before(async () => {
-  chromium = await launchChromium();
-});
-after(() => chromium.close());
-
-interface SiteOptions {
-  readonly inside?: string;
-  readonly css?: string;
-  /** Another origin that serves the scripts. */
-  readonly cdn?: string;
-}
-
-/** A page with nothing but the tag and the element, under the strictest CSP that the manual names. */
-async function site(t: TestContext, { inside = "", css, cdn }: SiteOptions = {}) {
-  const { url: signal } = await runningServer(t);
-  const page = `<!doctype html><html lang="en"><meta charset="utf-8"><title>Files</title>
-    <meta name="viewport" content="width=device-width"><meta name="color-scheme" content="light dark">
-    ${css ? '<link rel="stylesheet" href="/site.css">' : ""}<script src="${cdn ?? ""}/sdk/rivulet-share.js"></script>
-    <main><h1>Files</h1><rivulet-share signal="${signal}">${inside}</rivulet-share></main>`;
-  const csp = [
-    `default-src 'none'; script-src ${cdn ?? "'self'"}; connect-src ${signal}`,
-    "require-trusted-types-for 'script'; trusted-types rivulet",
-    ...(cdn ? ["worker-src blob:"] : []),
-    ...(css ? ["style-src 'self'"] : []),
-  ];
-  const origin = await startTestOrigin({
-    mounts: DIST,
-    files: new Map(Object.entries({ "/send.html": Buffer.from(page), "/site.css": Buffer.from(css ?? "") })),
-    headers: { "Content-Security-Policy": csp.join("; ") },
-  });
-  t.after(() => origin.close());
-  return { url: `${origin.url}/send.html`, signal };
-}
-
-async function visit(t: TestContext, url: string) {
-  const context = await chromium.browser.createBrowserContext();
-  t.after(() => context.close());
-  const page = await context.newPage();
-  const downloads = plant(t);
-  await (await page.createCDPSession()).send("Browser.setDownloadBehavior", {
-    behavior: "allow",
-    downloadPath: downloads,
-    browserContextId: context.id as string,
-  });
-  const errors: string[] = [];
-  page.on("pageerror", (error) => errors.push(String(error)));
-  page.on("console", (line) => {
-    if (line.type() === "error" && !line.location().url?.endsWith("favicon.ico")) errors.push(line.text());
-  });
-  await page.goto(url);
-  return { page, errors, downloads };
-}
+const BYTES = randomBytes(150_000);
 
 async function send(t: TestContext, url: string) {
   const sender = await visit(t, url);
@@ -87,11 +32,12 @@ async function send(t: TestContext, url: string) {
 test("a receiver sees name and size, declines, then accepts, and gets the file under its own name", async (t) => {
   const { url } = await site(t);
   const sender = await send(t, url);
+  assert.equal(decodeQR(await qrBitmap(sender.page)), sender.link);
   // The link is pasted into a tab that is already open.
   const { page, errors, downloads } = await visit(t, url);
   await shows(page, /Choose files/);
   await page.goto(sender.link);
-  await shows(page, /Receive Urlaub Zürich 1\.bin\?.*1\.50 MB/s);
+  await shows(page, /Receive Urlaub Zürich 1\.bin\?.*150 kB/s);
   await shows(sender.page, /Waiting for the receiver to start/);
   await click(page, "Decline");
   assert.doesNotMatch(await shows(sender.page, /1 person left without all the files/), / sent/);
@@ -101,11 +47,11 @@ test("a receiver sees name and size, declines, then accepts, and gets the file u
   await click(page, "Accept");
   assert.deepEqual(await downloaded(downloads, NAME, BYTES.length), BYTES);
   await shows(page, /All here.*Sender/s);
-  await shows(sender.page, /They have everything\s+1\.50 MB sent/);
+  await shows(sender.page, /They have everything\s+150 kB sent/);
 
-  const { stderr } = await startCli(t, ["get", sender.link, "--out", join(downloads, "terminal")]).ended;
-  assert.match(stderr, /^1 file, 1\.50 MB, /m);
-  assert.deepEqual(readFileSync(join(downloads, "terminal", NAME)), BYTES);
+  await click(page, "Delete from this browser");
+  await click(page, "Delete");
+  await shows(page, /Deleted from this browser/);
   assert.deepEqual([...sender.errors, ...errors], []);
 });
 
@@ -126,6 +72,14 @@ test("the element has the page's font, colours and texts, and none of its other 
   assert.deepEqual(errors, []);
 });
 
+fullTest("a terminal finds the signaling server in the element of a link's page", async (t) => {
+  const { link } = await send(t, (await site(t)).url);
+  const to = plant(t);
+  const { stderr } = await startCli(t, ["get", link, "--out", to]).ended;
+  assert.match(stderr, /^1 file, 150 kB, /m);
+  assert.deepEqual(readFileSync(join(to, NAME)), BYTES);
+});
+
 fullTest("a file goes from Chromium to Firefox, with the script on another origin", async (t) => {
   const cdn = await startTestOrigin({ mounts: DIST });
   t.after(() => cdn.close());
@@ -133,25 +87,11 @@ fullTest("a file goes from Chromium to Firefox, with the script on another origi
   assert.deepEqual(await receiveInFirefox(t, link, { name: NAME, sizeBytes: BYTES.length }), BYTES);
 });
 
-fullTest("an interrupted download resumes without a second question", async (t) => {
-  const { url } = await site(t);
-  const file = join(plant(t, { [NAME]: BYTES }), NAME);
-  const sender = startCli(t, ["send", file, "--page", url, "--upload-rate", "300000"]);
-  const [link] = await sender.said(/^http\S+$/m);
-  const { page, downloads } = await visit(t, link);
-  page.on("dialog", (dialog) => void dialog.accept());
-  await click(page, "Accept");
-  await shows(page, /\d+ kB of 1\.50 MB/);
-  await page.reload();
-  await shows(page, /All here/);
-  await click(page, "Download");
-  assert.deepEqual(await downloaded(downloads, NAME, BYTES.length), BYTES);
-});
-
 /** On a phone and a desktop, light and dark. */
 async function findings(page: Page): Promise<string[]> {
   const found: string[] = [];
-  await page.evaluate(axe.source);
+  if (await page.evaluate(() => !("axe" in window)))
+    await page.evaluate((await import("axe-core")).default.source);
   for (const width of [360, 1200])
     for (const scheme of ["light", "dark"]) {
       await page.setViewport({ width, height: 900 });

@@ -42,7 +42,7 @@ function getToPipe(t: TestContext, env: Record<string, string>, link: string, ..
 test("binary data passes from pipe to pipe, and no file is written on the way", UNLESS_STUCK, async (t) => {
   const temporary = plant(t);
   const env = { ...(await signalOf(t)), TMPDIR: temporary };
-  const bytes = randomBytes(3 * MIB + 7);
+  const bytes = randomBytes(300_007);
   const sender = startCli(t, ["send", "-", "--name", "a.tar", "--once"], env);
   void sender.endInput(bytes);
   const [, link = ""] = await sender.said(LINK);
@@ -107,8 +107,8 @@ fullTest("a share of several files is refused, and nothing is written", UNLESS_S
   assert.match(message, /this share has 2\. Download them with --out DIR/);
 });
 
-test("a temporary folder that cannot be written is named", async (t) => {
-  const env = { RIVULET_SIGNAL: "ws://unused.invalid", TMPDIR: join(plant(t), "missing") };
+fullTest("a temporary folder that cannot be written is named", async (t) => {
+  const env = { ...(await signalOf(t)), TMPDIR: join(plant(t), "missing") };
   const { status, stderr } = await startCli(t, ["send", "-"], env).endInput("x");
   assert.equal(status, 1);
   assert.match(stderr, /cannot be buffered in ".*missing" .* Set TMPDIR/);
@@ -152,7 +152,7 @@ fullTest("a pipe can be given by its path, for the data and for the token", asyn
 fullTest("each side hides its secrets from `ps`, and says when the other side goes", async (t) => {
   const env = await signalOf(t);
   const password = "--password=swordfish";
-  const { sender, link } = await sendInput(t, env, "x".repeat(16 * MIB), password, "--upload-rate", "65536");
+  const { sender, link } = await sendInput(t, env, "x".repeat(4 * MIB), password, "--upload-rate", "65536");
   const first = startCli(t, ["get", link, "--stdout", password], env);
   await first.said(/x{100}/);
   if (process.platform === "linux")

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
-import { endSoon } from "../../support/end-soon.ts";
+import { test } from "node:test";
 import { openShareStage } from "../../support/pages/share-stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { problemsOf, progressOf, receiveOn, sendFrom, whole, wrongBytes } from "./support/share-visit.ts";
@@ -38,8 +37,6 @@ function emulateLoss(): void {
     );
   } as RTCDataChannel["send"];
 }
-
-after(endSoon);
 
 test("under loss a share flows over six connections, and arrives whole when one of them is closed", async () => {
   const stage = await openShareStage();

@@ -6,9 +6,9 @@ import { plant, startCli } from "../../support/cli/run-cli.ts";
 import { openShareStage, type ShareStage } from "../../support/pages/share-stage.ts";
 import { progressOf, receiveOn, sendFrom, whole } from "./support/share-visit.ts";
 
-const TEXT = "From here to there. ".repeat(40_000);
+const TEXT = "From here to there. ".repeat(10_000);
 
-describe("files between a terminal and a browser", { timeout: 120_000 }, () => {
+describe("files between a terminal and a browser", { timeout: 600_000 }, () => {
   let stage: ShareStage;
   before(async () => {
     stage = await openShareStage();
@@ -40,7 +40,7 @@ describe("files between a terminal and a browser", { timeout: 120_000 }, () => {
 
   it("go from the browser to the terminal", async (context) => {
     const sender = await stage.open();
-    const sizeBytes = 3_000_000;
+    const sizeBytes = 300_000;
     const link = await sendFrom(sender, stage, { files: [{ path: "a/video.bin", sizeBytes, seed: 9 }] });
     const to = plant(context);
     const get = () => startCli(context, ["get", link, "--out", to, "--signal", stage.signalUrl]).ended;

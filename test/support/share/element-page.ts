@@ -52,6 +52,26 @@ export async function createLink(page: Page): Promise<string> {
   return page.$eval(">>> #link", (field) => (field as HTMLInputElement).value);
 }
 
+const PIXELS_PER_SQUARE = 4;
+
+/** The QR code on the page, as a camera would have it. */
+export async function qrBitmap(page: Page): Promise<{ width: number; height: number; data: Uint8Array }> {
+  const { size, path } = await page.$eval(">>> .qr", (code) => ({
+    size: Number(code.getAttribute("viewBox")?.split(" ")[2]),
+    path: code.querySelector("path")?.getAttribute("d") ?? "",
+  }));
+  const width = size * PIXELS_PER_SQUARE;
+  const data = new Uint8Array(width * width * 4).fill(255);
+  for (const [, left, top] of path.matchAll(/M(\d+) (\d+)h1v1h-1z/g)) {
+    for (let pixel = 0; pixel < PIXELS_PER_SQUARE ** 2; pixel++) {
+      const x = Number(left) * PIXELS_PER_SQUARE + (pixel % PIXELS_PER_SQUARE);
+      const y = Number(top) * PIXELS_PER_SQUARE + Math.floor(pixel / PIXELS_PER_SQUARE);
+      data.fill(0, (y * width + x) * 4, (y * width + x) * 4 + 3);
+    }
+  }
+  return { width, height: width, data };
+}
+
 /** Waits until a file of that size is in the folder. */
 export function downloaded(folder: string, name: string, sizeBytes: number): Promise<Buffer | undefined> {
   const read = () => {

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import decodeQR from "qr/decode.js";
 import { seededRandom } from "#sdk/base/random.ts";
 import { type DemoPage, type DemoStage, openDemo } from "../../demo/support/demo-stage.ts";
 import {
@@ -14,12 +13,10 @@ import {
   keepDownloads,
   pickOwnFolder,
   press,
-  qrBitmap,
   readPicked,
   shownLink,
   TestFolder,
 } from "../../demo/support/share-visitors.ts";
-import { fullTest, isFull } from "../../support/full.ts";
 
 let demo: DemoStage;
 let disk: TestFolder;
@@ -72,14 +69,13 @@ describe("the demo's share page", () => {
   it("sends files by a link to another visitor, who downloads them byte for byte, by their own names", async () => {
     const files = [
       { name: "README", bytes: new TextEncoder().encode("Read me first.\n") },
-      { name: "video of the day.bin", bytes: randomBytes(isFull ? 3_000_000 : 600_000, 1) },
+      { name: "video of the day.bin", bytes: randomBytes(150_000, 1) },
       { name: "notes äöü.txt", bytes: randomBytes(1_234, 2) },
     ];
     const sender = await demo.open("/share.html");
     await choose(sender, await Promise.all(files.map(({ name, bytes }) => disk.write(name, bytes))));
     await press(sender, "Create the link");
     const link = await shownLink(sender);
-    assert.equal(decodeQR(await qrBitmap(sender)), link);
     const receiver = await follow(link);
     const downloads = await TestFolder.make();
     await keepDownloads(receiver, downloads);
@@ -101,43 +97,40 @@ describe("the demo's share page", () => {
     await leave(sender, receiver);
   });
 
-  fullTest(
-    "sends a folder that was dropped; the receiver gets it as a folder, and as one archive",
-    async () => {
-      const folder = join(disk.path, "trip");
-      await mkdir(join(folder, "raw"), { recursive: true });
-      await writeFile(join(folder, "a.txt"), "first");
-      await writeFile(join(folder, "raw", "b.txt"), "second".repeat(5_000));
-      const sender = await demo.open("/share.html");
-      await sender.page.waitForSelector(">>> .staging", { visible: true });
-      await dropFromDisk(sender, [folder]);
-      assert.match(await sender.text(">>> .staged"), /trip2 files · 30.0 kB/);
-      await press(sender, "Create the link");
-      const receiver = await follow(await shownLink(sender));
-      const downloads = await TestFolder.make();
-      await keepDownloads(receiver, downloads);
-      await press(receiver, "Accept");
-      await pickOwnFolder(receiver);
-      await press(receiver, "Save to a folder…");
-      await receiver.until(
-        () => receiver.text(">>> .save .hint"),
-        (text) => text === "All files are in “picked”.",
-      );
-      assert.equal(await readPicked(receiver, ["trip", "a.txt"]), "first");
-      await reads(receiver, "All here");
-      await press(receiver, "Download all as .zip");
-      const archive = await receiver.until(
-        () => downloads.read("trip.zip"),
-        (found) => found !== undefined && found.length > 30_000,
-      );
-      for (const part of ["trip/a.txt", "first", "trip/raw/b.txt", "secondsecond"])
-        assert.ok(archive?.includes(part), `the archive has no ${part}`);
-      await downloads.remove();
-      await leave(sender, receiver);
-    },
-  );
+  it("sends a folder that was dropped; the receiver gets it as a folder, and as one archive", async () => {
+    const folder = join(disk.path, "trip");
+    await mkdir(join(folder, "raw"), { recursive: true });
+    await writeFile(join(folder, "a.txt"), "first");
+    await writeFile(join(folder, "raw", "b.txt"), "second".repeat(5_000));
+    const sender = await demo.open("/share.html");
+    await sender.page.waitForSelector(">>> .staging", { visible: true });
+    await dropFromDisk(sender, [folder]);
+    assert.match(await sender.text(">>> .staged"), /trip2 files · 30.0 kB/);
+    await press(sender, "Create the link");
+    const receiver = await follow(await shownLink(sender));
+    const downloads = await TestFolder.make();
+    await keepDownloads(receiver, downloads);
+    await press(receiver, "Accept");
+    await pickOwnFolder(receiver);
+    await press(receiver, "Save to a folder…");
+    await receiver.until(
+      () => receiver.text(">>> .save .hint"),
+      (text) => text === "All files are in “picked”.",
+    );
+    assert.equal(await readPicked(receiver, ["trip", "a.txt"]), "first");
+    await reads(receiver, "All here");
+    await press(receiver, "Download all as .zip");
+    const archive = await receiver.until(
+      () => downloads.read("trip.zip"),
+      (found) => found !== undefined && found.length > 30_000,
+    );
+    for (const part of ["trip/a.txt", "first", "trip/raw/b.txt", "secondsecond"])
+      assert.ok(archive?.includes(part), `the archive has no ${part}`);
+    await downloads.remove();
+    await leave(sender, receiver);
+  });
 
-  fullTest("can be sent with by the keyboard alone", async () => {
+  it("can be sent with by the keyboard alone", async () => {
     const sender = await demo.open("/share.html");
     const { keyboard } = sender.page;
     await sender.page.waitForSelector(">>> .staging", { visible: true });
@@ -168,7 +161,7 @@ describe("the demo's share page", () => {
     await leave(sender);
   });
 
-  fullTest("asks for the password until it is right", async () => {
+  it("asks for the password until it is right", async () => {
     const { sender, link } = await openSender("correct horse");
     const receiver = await follow(link);
     await reads(receiver, "These files are password-protected");
@@ -193,7 +186,7 @@ describe("the demo's share page", () => {
     await leave(visitor);
   });
 
-  fullTest("says that nobody is there, and that a link is open in another tab", async () => {
+  it("says that nobody is there, and that a link is open in another tab", async () => {
     const { sender, link } = await openSender();
     await leave(sender);
     const receiver = await follow(link);
