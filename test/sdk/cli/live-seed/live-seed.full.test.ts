@@ -82,7 +82,8 @@ test("a seeder outlives restarts of the watcher and the encoder, and moves to a 
     stage.origin.log.reset();
     const path = `lo/${stage.write()}`;
     await waitFor(() => stage.seederRequests(/\.ts$/).includes(`/${path}`));
-    for (const viewer of viewers) await stage.playSeeded(viewer, path);
+    // After a restart, viewers learn of a segment only when they request it.
+    for (const viewer of viewers) await stage.play(viewer, path);
     assert.equal(stage.origin.log.copies(`/${path}`), 1);
   };
 

@@ -16,6 +16,8 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, describe, it, test } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { MIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { fingerprint } from "#sdk/platform/node/listed-file.ts";
@@ -194,6 +196,13 @@ test("a file that a named pipe has replaced is lost, and blocks nothing", async 
 
 const MANY = 3000;
 
+function retainedBufferBytes(): number {
+  setFlagsFromString("--expose-gc");
+  // The second collection waits until the buffers of the first are freed.
+  runInNewContext("gc(); gc()");
+  return process.memoryUsage().arrayBuffers;
+}
+
 /** Unlike the time of day, it does not count what other programs do. */
 function cpuMicroseconds(): number {
   const { user, system } = process.cpuUsage();
@@ -207,7 +216,7 @@ fullTest(
     const folder = join(plant(context, files), "many");
     const source = await openFileSource([folder]);
     const stream = new FileStream(source.files);
-    const before = process.memoryUsage().arrayBuffers;
+    const before = retainedBufferBytes();
     const plainlyAt = cpuMicroseconds();
     for (let twice = 0; twice < 2; twice++)
       for (const { path } of source.files) await readFile(join(folder, "..", path));
@@ -221,7 +230,7 @@ fullTest(
     assert.equal(hashes, stream.pieceCount);
     assert.ok(ratio < 4, `${ratio}`);
     // 1.6 KiB a file, less than a file system block.
-    assert.ok(process.memoryUsage().arrayBuffers - before < (MANY / 10_000) * 16 * MIB);
+    assert.ok(retainedBufferBytes() - before < (MANY / 10_000) * 16 * MIB);
     await source.close();
   },
 );
