@@ -29,7 +29,7 @@ const PLAYERS = [
   ["front.mp4", '<video data-rivulet="/front.mp4" autoplay muted></video>'],
 ] as const;
 
-/** An index at a file's start or end is smaller. */
+/** An index at a file's end is smaller. */
 const END_BYTES = 128 * KIB;
 
 const PLAYER = 'document.querySelector("video, audio")';
@@ -60,11 +60,12 @@ async function visitBesidePeer(
   const { size } = statSync(join(site.folder, path));
   const connected = deferred();
   const afterConnection = Object.assign(new Pace(0, undefined), { held: connected.promise });
-  let lastStart = END_BYTES;
+  // A player that has loaded only metadata resumes anywhere in the first MiB.
+  let lastStart = MIB - 1;
   site.setPace(path, (request) => {
     if (isProbe(request)) return undefined;
     const isAtEnd = startOf(request) > size - END_BYTES;
-    // From an index at the end, a player seeks back into the first MiB or to the byte after it.
+    // From an index at the end, a player may also seek back to the byte after it.
     if (isAtEnd) lastStart = MIB;
     return isAtEnd || startOf(request) <= lastStart ? afterConnection : HELD;
   });
@@ -86,14 +87,7 @@ for (const [browser, name, html] of casesOf(CASES))
     const site = await openPreparedSite(t, files, { browser: await browserOf(browser) });
     await site.holder([path]);
     const page = await visitBesidePeer(site, path);
-    await watch(page, 17).finally(() =>
-      t.diagnostic(
-        site.origin.log
-          .requests(path)
-          .map(({ range, bytes }) => `${range}: ${bytes}`)
-          .join(", "),
-      ),
-    );
+    await watch(page, 17);
     assert.ok(site.origin.log.bytes(path) <= 3 * MIB, `${site.origin.log.bytes(path)} bytes`);
     if (!html.includes("data-rivulet"))
       assert.deepEqual(await page.evaluate("events"), ["loadstart", "loadedmetadata"]);
