@@ -34,7 +34,7 @@ function noticesCut(caller: Caller): Promise<boolean> {
 }
 
 // These mostly wait for timers.
-describe("a call on a network that changes", { concurrency: 2 }, () => {
+describe("a call on a network that changes", { concurrency: true }, () => {
   let stage: CallStage;
   let coturn: Coturn;
   before(async () => {
@@ -65,12 +65,10 @@ describe("a call on a network that changes", { concurrency: 2 }, () => {
       });
     }
     await first.line.cut();
-    const cutAt = Date.now();
     for (const each of pair)
       await waitFor(() => each.run(() => here.held?.some(({ type }) => type === "offer")));
     for (const each of pair) await each.run(() => here.release());
     await flowBothWays(...pair);
-    t.diagnostic(`back ${Date.now() - cutAt} ms after the cut`);
     await hears(...pair);
     for (const each of pair) assert.equal((await connectionStates(each)).length, 1);
     await assertNoProblems(...pair);
@@ -81,11 +79,9 @@ describe("a call on a network that changes", { concurrency: 2 }, () => {
     const [ann, ben] = [await enter(mobile.way), await enter(fixed.way)];
     await talk(ann, ben);
     await mobile.line.cut();
-    const cutAt = Date.now();
     await noticesCut(ben);
     await mobile.line.mend();
     await flowBothWays(ann, ben);
-    t.diagnostic(`back ${Date.now() - cutAt} ms after the cut`);
   });
 
   it("replaces a connection that the browser closed, without a warning", async (t) => {

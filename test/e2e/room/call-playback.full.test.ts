@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { FAKE_DEVICES, launchChromium } from "../../support/chromium.ts";
-import { isFull } from "../../support/full.ts";
+import { launchChromium } from "../../support/chromium.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import type { CallPage } from "./support/call-page.ts";
 import {
   assertNoProblems,
   type Caller,
   type CallStage,
+  CHEAP_DEVICES,
   flows,
   hears,
   look,
@@ -17,8 +17,8 @@ import {
 
 declare const here: CallPage;
 
-const MEASURED_FRAMES = isFull ? 150 : 6;
-const CAMERA = { width: 640, height: 360, frameRate: isFull ? 15 : 3 };
+const MEASURED_FRAMES = 10;
+const CAMERA = { width: 320, height: 180, frameRate: 5 };
 
 function restyle(viewer: Caller, style: string): Promise<void> {
   return viewer.run((style) => {
@@ -34,50 +34,34 @@ describe("what a page shows of a call", () => {
   });
   after(() => stage?.close());
 
-  it("decides the size and the bitrate of what it gets, among four with video", async (t) => {
+  it("decides the size and the bitrate of what it gets, whatever another viewer shows", async (t) => {
     const enter = stage.room(t);
-    const all = [await enter(), await enter(), await enter(), await enter()] as const;
-    const [large, medium, small, hidden] = all;
-    const heights = new Map([
-      [large, 360],
-      [medium, 180],
-      [small, 90],
-    ]);
-    const others = (viewer: Caller): Caller[] => all.filter((each) => each !== viewer);
-    for (const each of all) {
-      await restyle(each, each === hidden ? "display: none" : `height: ${heights.get(each)}px`);
-      await each.run(async (camera) => {
-        here.join();
-        await here.send({}, { camera });
-        // Else a busy machine makes the browser shrink pictures by itself.
-        for (const track of here.sent.stream.getVideoTracks()) track.contentHint = "detail";
-      }, CAMERA);
+    const all = [await enter(), await enter(), await enter()] as const;
+    const [sender, large, small] = all;
+    await restyle(large, "height: 180px");
+    await restyle(small, "display: none");
+    for (const each of all) await each.run(() => here.join());
+    await sender.run(async (camera) => {
+      await here.send({}, { camera });
+      // Else a busy machine makes the browser shrink pictures by itself.
+      for (const track of here.sent.stream.getVideoTracks()) track.contentHint = "detail";
+    }, CAMERA);
+    async function bytesPerFrame(viewer: Caller, height: number): Promise<number> {
+      const start = await shows(viewer, sender, (seen) => seen.height === height);
+      const end = await shows(viewer, sender, ({ frames }) => frames >= start.frames + MEASURED_FRAMES);
+      return (end.videoBytes - start.videoBytes) / (end.frames - start.frames);
     }
-    async function measure([viewer, height]: [Caller, number]): Promise<number> {
-      const mean = { videoBytes: 0, frames: 0 };
-      await Promise.all(
-        others(viewer).map(async (sender) => {
-          const start = await shows(viewer, sender, (seen) => seen.height === height);
-          const end = await shows(viewer, sender, ({ frames }) => frames >= start.frames + MEASURED_FRAMES);
-          for (const name of ["videoBytes", "frames"] as const) {
-            mean[name] += (1000 * (end[name] - start[name])) / (end.at - start.at) / 3;
-          }
-        }),
-      );
-      const video = Math.round(mean.videoBytes / 125);
-      t.diagnostic(`${height} lines: video ${video} kbit/s at ${mean.frames.toFixed(1)} frames/s`);
-      return mean.videoBytes / mean.frames;
-    }
-    const [most = 0, , least = 0] = await Promise.all(Array.from(heights, measure));
-    assert.ok(most > least, `${most} and ${least} bytes a frame`);
-    await hears(hidden, large);
-    await large.run(() => here.sent.stream.getAudioTracks()[0]?.stop());
-    for (const sender of others(hidden)) assert.equal((await look(hidden, sender)).videoBytes, 0);
+    const most = await bytesPerFrame(large, 180);
+    await hears(small, sender);
+    await sender.run(() => here.sent.stream.getAudioTracks()[0]?.stop());
+    assert.equal((await look(small, sender)).videoBytes, 0);
 
+    await restyle(small, "height: 90px");
+    const least = await bytesPerFrame(small, 90);
+    assert.ok(most > least, `${most} and ${least} bytes a frame`);
+    assert.equal((await look(large, sender)).height, 180);
     await restyle(large, "height: 90px");
-    await restyle(hidden, "height: 180px");
-    for (const sender of others(large)) await shows(large, sender, ({ height }) => height === 90);
-    for (const sender of others(hidden)) await shows(hidden, sender, ({ height }) => height === 180);
+    await shows(large, sender, ({ height }) => height === 90);
     await assertNoProblems(...all);
   });
 
@@ -99,7 +83,7 @@ describe("what a page shows of a call", () => {
     const enter = stage.room(t);
     const ann = await enter();
     const strict = await launchChromium({
-      args: [...FAKE_DEVICES, "--autoplay-policy=user-gesture-required"],
+      args: [...CHEAP_DEVICES, "--autoplay-policy=user-gesture-required"],
     });
     const ben = await enter({ browser: strict.browser }).finally(() => t.after(() => strict.close()));
     await ben.run(async () => {

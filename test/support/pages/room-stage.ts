@@ -3,7 +3,7 @@ import type { BrowserContext, Page } from "puppeteer-core";
 import type { MemberId, MemberState, PublicRoom, Room, RoomOptions, RoomStatus } from "#sdk/room/api.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { bundleForBrowser } from "../../../scripts/build/browser.mjs";
-import { shareChromium } from "../chromium.ts";
+import { type Chromium, shareChromium } from "../chromium.ts";
 import { startTestOrigin, type TestOrigin } from "../test-origin.ts";
 import { waitFor } from "../wait-for.ts";
 import { watchedPage } from "./watched-page.ts";
@@ -78,22 +78,27 @@ export async function openRoomStage(modules: readonly string[] = []): Promise<Ro
   const server = await startSignalingServer({ port: 0, logLevel: "warn" });
   const origin = await startTestOrigin({ files, mounts: { "/sdk/": sdkDir } });
   const contexts = new Set<BrowserContext>();
-  const chromium = await shareChromium(contexts);
+  let chromium: Promise<Chromium> | undefined;
   const url = `${origin.url}/room.html`;
+  const newContext = async () => {
+    chromium ??= shareChromium(contexts);
+    const context = await (await chromium).browser.createBrowserContext();
+    contexts.add(context);
+    return context;
+  };
   return {
     url,
     origin,
     signalUrl: server.url,
     async open({ context: given, prepare } = {}) {
-      const context = given ?? (await chromium.browser.createBrowserContext());
-      if (!given) contexts.add(context);
+      const context = given ?? (await newContext());
       const { page, consoleLines } = await watchedPage(context, prepare);
       await page.goto(url);
       const close = () => (given ? page.close() : context.close());
       return { page, context, console: consoleLines, close, ...controls(page, server.url) };
     },
     async close() {
-      await chromium.close();
+      await (await chromium)?.close();
       await origin.close();
       await server.close();
     },

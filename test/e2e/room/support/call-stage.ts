@@ -27,9 +27,12 @@ export interface CallStage {
   close(): Promise<void>;
 }
 
+/** Fake cameras draw 20 frames a second by default, however few a page asks for. */
+export const CHEAP_DEVICES = [...FAKE_DEVICES, "--use-fake-device-for-media-stream=device-count=3,fps=5"];
+
 export async function openCallStage(): Promise<CallStage> {
   const rooms = await openRoomStage([fileURLToPath(new URL("./call-page.ts", import.meta.url))]);
-  const chromium = await launchChromium({ args: [...IN_PARALLEL, ...FAKE_DEVICES] });
+  const chromium = await launchChromium({ args: [...IN_PARALLEL, ...CHEAP_DEVICES], networkEnabled: false });
   return {
     rooms,
     room(test) {
@@ -113,6 +116,10 @@ export async function restartsAlone(one: Caller, pair: readonly [Caller, Caller]
   await waitFor(() => one.run(() => here.descriptions), { until: (count) => count > before });
   await flowBothWays(...pair);
   await assertNoProblems(...pair);
+}
+
+export async function lastEvent(caller: Caller, event: string): Promise<void> {
+  await waitFor(() => caller.run(() => here.events), { until: (events) => events.at(-1) === event });
 }
 
 export function connectionStates(caller: Caller): Promise<string[]> {

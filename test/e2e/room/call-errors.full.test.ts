@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { after, before, describe, it, type TestContext } from "node:test";
 import type { Room } from "#sdk/room/api.ts";
 import { launchChromium } from "../../support/chromium.ts";
-import { fullTest } from "../../support/full.ts";
 import type { RoomPage } from "../../support/pages/room-stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import type { CallPage } from "./support/call-page.ts";
@@ -125,7 +124,7 @@ describe("errors of calls", () => {
     }
   });
 
-  fullTest("video for a sixth member is a warning, and is sent all the same", async (t) => {
+  it("video for a sixth member is a warning, and is sent all the same", async (t) => {
     const ann = await stage.room(t)();
     await ann.run(
       "streams = 0; here.join(); here.send({}, { camera: { width: 160, height: 90, frameRate: 1 } })",
