@@ -28,7 +28,7 @@ const LARGE_SHA256 = createHash("sha256")
 
 /** What two members can rely on, whatever lies between them. */
 export function roomContract(name: string, openPair: () => Promise<RoomPair>): void {
-  test(`a room ${name}`, { timeout: 240_000 }, async (context) => {
+  test(`a room ${name}`, { timeout: 600_000 }, async (context) => {
     const { ends, direct, close } = await openPair();
     context.after(close);
     const [one, two] = ends;

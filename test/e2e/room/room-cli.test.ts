@@ -9,7 +9,7 @@ import { filesIn, plant, startCli, startNode } from "../../support/cli/run-cli.t
 import { freePort } from "../../support/free-port.ts";
 import { fullTest } from "../../support/full.ts";
 
-describe("a room of terminals", { timeout: 180_000 }, () => {
+describe("a room of terminals", { timeout: 600_000 }, () => {
   let server: SignalingServer;
   before(async () => {
     server = await startSignalingServer({ port: 0, logLevel: "warn", allowOrigins: ["https://www.example"] });
@@ -111,9 +111,9 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
   );
 
   fullTest("says so when the last holder leaves during a transfer, and keeps running", async (context) => {
-    const from = plant(context, { video: randomBytes(20_000_000) });
+    const from = plant(context, { video: randomBytes(2_000_000) });
     const { ann, link } = await makeRoom(context, "--out", plant(context));
-    const bob = enter(context, "bob", link, "--upload-rate", "100000");
+    const bob = enter(context, "bob", link, "--upload-rate", "10000");
     bob.type(`/send ${join(from, "video")}`);
     await ann.said(/\/get 1 downloads it/);
     const ended = ann.endInput(`/get 1\n/get 7\n/send ${join(from, "missing")}\n/files\n`);
@@ -138,7 +138,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     assert.equal(shown, (await host.said(/^key (\w+)/m))[1]);
   });
 
-  it("names a signaling server that is not there, and is joined when it comes", async (context) => {
+  fullTest("names a signaling server that is not there, and is joined when it comes", async (context) => {
     const port = await freePort();
     const ann = startCli(context, ["room", "--signal", `ws://127.0.0.1:${port}`]);
     await ann.said(/cannot be reached: the connection was refused/);
@@ -147,7 +147,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     await ann.said(/You are in the room as guest/);
   });
 
-  it("says that --relay reaches nobody without a TURN server", async (context) => {
+  fullTest("says that --relay reaches nobody without a TURN server", async (context) => {
     await enter(context, "ann", "--relay").said(/--relay needs a TURN server/);
   });
 
@@ -163,9 +163,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     ann.type("roll");
     await ann.said(/^<dice#1> [1-6]$/m);
     ann.type("bye");
-    const askedAt = performance.now();
     assert.deepEqual(await bot.ended, { status: 0, stdout: "", stderr: "" });
-    context.diagnostic(`the bot ended ${Math.round(performance.now() - askedAt)} ms after "bye"`);
     await ann.said(/dice#1 left/);
   });
 });

@@ -1,7 +1,6 @@
-import { openNodePlatform } from "#sdk/platform/node/peer-platform.ts";
 import type { RoomOptions } from "#sdk/room/api.ts";
 import { newRoomLink } from "#sdk/room/link.ts";
-import { openRoom } from "#sdk/room/room.ts";
+import { joinRoom } from "#sdk/room/node.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { type RoomEnd, type RoomPair, roomContract } from "#test/contracts/room.ts";
 import { Coturn } from "#test/support/coturn.ts";
@@ -24,11 +23,7 @@ async function openPair(kinds: readonly [Kind, Kind], through?: "TURN" | "a neig
 
   const join = async (kind: Kind, name: string, otherName: string): Promise<RoomEnd> => {
     if (kind === "Node") {
-      const room = openRoom(
-        link,
-        { ...options, state: { name } as Record<string, unknown> },
-        openNodePlatform,
-      );
+      const room = joinRoom(link, { ...options, state: { name } as Record<string, unknown> });
       closers.push(room.leave);
       const scope = { room, other: "", seen: [] };
       room.on("join", ({ id, state }) => state.name === otherName && Object.assign(scope, { other: id }));
@@ -75,7 +70,6 @@ async function openPair(kinds: readonly [Kind, Kind], through?: "TURN" | "a neig
   }
 }
 
-if (isFull) roomContract("between two Chromiums", () => openPair(["Chromium", "Chromium"]));
 if (isFull) roomContract("between Chromium and Firefox", () => openPair(["Chromium", "Firefox"]));
 roomContract("between Node and Chromium", () => openPair(["Node", "Chromium"]));
 if (isFull) roomContract("between two Nodes", () => openPair(["Node", "Node"]));

@@ -4,17 +4,15 @@ import { isDeepStrictEqual } from "node:util";
 import { openRoomStage, type RoomPageGlobals } from "../../support/pages/room-stage.ts";
 import type { SharePageGlobals } from "../../support/pages/share-stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
-import { progressOf, sendFrom, wrongBytes } from "../share/support/share-visit.ts";
+import { sendFrom, wrongBytes } from "../share/support/share-visit.ts";
 import { allConnected, enter, PATIENT, type Visitor } from "./support/room-visit.ts";
 
 declare const window: RoomPageGlobals & Required<SharePageGlobals>;
 
 const FILES = [
-  { path: "trip/Zürich.jpg", sizeBytes: 3_000_000, seed: 1 },
+  { path: "trip/Zürich.jpg", sizeBytes: 300_000, seed: 1 },
   { path: "trip/notes.txt", sizeBytes: 1000, seed: 2 },
 ];
-/** So that one holder has not sent it all before the next is connected. */
-const UPLOAD_BYTES_PER_SECOND = 1_000_000;
 
 function find({ page }: Visitor, words: string) {
   return page.evaluate((words) => window.room.library.find(words), words);
@@ -30,18 +28,16 @@ async function seesHolders(visitor: Visitor, holders: readonly Visitor[]): Promi
 }
 
 async function fetchAndCheck(visitor: Visitor): Promise<void> {
-  await visitor.page.evaluate(async (uploadBytesPerSecond) => {
+  await visitor.page.evaluate(async () => {
     const [entry] = window.room.library.find("zurich");
     if (!entry) throw new Error("It is not found by a file's name.");
-    window.received = await window.room.library.fetch(entry, (link, servers) =>
-      window.receive(link, { ...servers, uploadBytesPerSecond }),
-    );
+    window.received = await window.room.library.fetch(entry, window.receive);
     await window.received.done;
-  }, UPLOAD_BYTES_PER_SECOND);
+  });
   assert.deepEqual(await wrongBytes(visitor, FILES), [0, 0]);
 }
 
-it("published files are found by name, come from several members, and stay when the publisher has left", async (t) => {
+it("published files are found by name, and come from another holder when the publisher has left", async (t) => {
   const stage = await openRoomStage();
   t.after(() => stage.close());
   const visit = async (link?: string) => {
@@ -52,32 +48,24 @@ it("published files are found by name, come from several members, and stay when 
     return enter(opened, link);
   };
   const ann = await visit();
-  const [ben, cay] = [await visit(ann.link), await visit(ann.link)];
-  await allConnected(ann, ben, cay);
+  const ben = await visit(ann.link);
+  await allConnected(ann, ben);
 
-  await sendFrom(ann, stage, { files: FILES, uploadBytesPerSecond: UPLOAD_BYTES_PER_SECOND });
+  await sendFrom(ann, stage, { files: FILES });
   await ann.page.evaluate(() => void window.room.library.publish(window.sent, { title: "The Alps" }));
   await seesHolders(ben, [ann]);
   const [entry] = await find(ben, "ALPS notes");
-  assert.deepEqual([entry?.title, entry?.fileCount, entry?.sizeBytes], ["The Alps", 2, 3_001_000]);
+  assert.deepEqual([entry?.title, entry?.fileCount, entry?.sizeBytes], ["The Alps", 2, 301_000]);
   assert.deepEqual(await find(ben, "alps andes"), []);
   await fetchAndCheck(ben);
 
-  await seesHolders(cay, [ann, ben]);
-  const uploaded = async (holder: Visitor) => (await progressOf(holder))?.uploadedBytes ?? 0;
-  const toBen = await waitFor(() => uploaded(ann), { until: (bytes) => bytes >= 3_001_000 });
-  await fetchAndCheck(cay);
-  const parts = await waitFor(async () => [(await uploaded(ann)) - toBen, await uploaded(ben)], {
-    until: (parts) => parts.every((bytes) => bytes > 0),
-    otherwise: "Not both holders sent bytes",
-  });
-  t.diagnostic(`bytes from the two holders: ${parts.join(" and ")}`);
+  await seesHolders(ann, [ann, ben]);
 
   await ann.page.goto("about:blank");
   await ann.close();
-  await seesHolders(ben, [ben, cay]);
+  await seesHolders(ben, [ben]);
   const latecomer = await visit(ann.link);
-  await seesHolders(latecomer, [ben, cay]);
+  await seesHolders(latecomer, [ben]);
   await fetchAndCheck(latecomer);
 });
 

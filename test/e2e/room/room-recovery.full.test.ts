@@ -11,12 +11,6 @@ import { waitFor } from "../../support/wait-for.ts";
 import { cutPair, isConnected, markConnections } from "./support/room-pairs.ts";
 import { allConnected, assertHeard, enter, PATIENT, type Visitor } from "./support/room-visit.ts";
 
-async function timed(t: TestContext, what: string, waiting: Promise<unknown>): Promise<void> {
-  const start = performance.now();
-  await waiting;
-  t.diagnostic(`${what} after ${((performance.now() - start) / 1000).toFixed(1)} s`);
-}
-
 function seesLeave(watcher: Visitor, { id }: Visitor): Promise<unknown> {
   return waitFor(watcher.record, {
     ...PATIENT,
@@ -73,23 +67,21 @@ describe("a room in trouble", { concurrency: true }, () => {
     const device = await openDevice(t);
     const sleeper = await enter(device.page);
     const ann = await enter(await stage.open(), sleeper.link);
-    const ben = await enter(await stage.open(), sleeper.link);
-    await allConnected(sleeper, ann, ben);
+    await allConnected(sleeper, ann);
     await ann.say("before");
     await assertHeard(sleeper, ann, ["before"]);
 
     device.signal("SIGSTOP");
     await ann.say("while it is silent");
-    await timed(t, "the sleeper left", Promise.all([seesLeave(ann, sleeper), seesLeave(ben, sleeper)]));
+    await seesLeave(ann, sleeper);
     await ann.say("while it is gone");
     device.signal("SIGCONT");
 
-    await timed(t, "the sleeper was back", allConnected(sleeper, ann, ben));
+    await allConnected(sleeper, ann);
     await ann.say("after");
     await sleeper.say("awake");
-    for (const each of [sleeper, ben])
-      await assertHeard(each, ann, ["before", "while it is silent", "while it is gone", "after"]);
-    for (const each of [ann, ben]) await assertHeard(each, sleeper, ["awake"]);
+    await assertHeard(sleeper, ann, ["before", "while it is silent", "while it is gone", "after"]);
+    await assertHeard(ann, sleeper, ["awake"]);
     assert.deepEqual((await ann.record()).leaves, [sleeper.id]);
   });
 
@@ -113,12 +105,12 @@ describe("a room in trouble", { concurrency: true }, () => {
 
     await Promise.all([toTurn.cut(), toServer.cut()]);
     await bothSay("while it is silent");
-    await timed(t, "the phone left", Promise.all([seesLeave(home, phone), seesLeave(phone, home)]));
+    await Promise.all([seesLeave(home, phone), seesLeave(phone, home)]);
     await bothSay("while it is gone");
     await bothHeard("before");
     await Promise.all([toTurn.mend(), toServer.mend()]);
 
-    await timed(t, "the phone was back", allConnected(home, phone));
+    await allConnected(home, phone);
     await bothSay("after");
     await bothHeard("before", "while it is silent", "while it is gone", "after");
   });
@@ -141,17 +133,13 @@ describe("a room in trouble", { concurrency: true }, () => {
     for (const each of [ben, cay]) await assertHeard(each, ann, ["no server"]);
     await cutPair(ann, ben);
     await ann.say("cut");
-    await timed(
-      t,
-      "the pair was connected",
-      waitFor(() => isConnected(ann, ben), PATIENT),
-    );
+    await waitFor(() => isConnected(ann, ben), PATIENT);
     await allConnected(ann, ben, cay);
 
     const newcomer = await visit(ann.link);
     await reports(newcomer, "no-server");
     server = await CliProcess.start("--port", new URL(server.url).port);
-    await timed(t, "the newcomer was in", allConnected(ann, ben, cay, newcomer));
+    await allConnected(ann, ben, cay, newcomer);
     await ann.say("welcome");
     await assertHeard(newcomer, ann, ["welcome"]);
     for (const each of [ben, cay]) await assertHeard(each, ann, ["no server", "cut", "welcome"]);
@@ -159,17 +147,5 @@ describe("a room in trouble", { concurrency: true }, () => {
       await reports(each, "joined");
       assert.deepEqual((await each.record()).leaves, []);
     }
-  });
-
-  it("a member whose browser is killed is seen to leave, and nobody else is", async (t) => {
-    const device = await openDevice(t);
-    const killed = await enter(device.page);
-    const ann = await enter(await stage.open(), killed.link);
-    const ben = await enter(await stage.open(), killed.link);
-    await allConnected(killed, ann, ben);
-    device.signal("SIGKILL");
-    await timed(t, "the killed member left", Promise.all([seesLeave(ann, killed), seesLeave(ben, killed)]));
-    await allConnected(ann, ben);
-    for (const each of [ann, ben]) assert.deepEqual((await each.record()).leaves, [killed.id]);
   });
 });

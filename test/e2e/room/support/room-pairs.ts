@@ -1,7 +1,7 @@
 import type { RoomPage } from "../../../support/pages/room-stage.ts";
 
 declare const window: {
-  pairs: { readonly print: string; readonly blocked: string[]; readonly connections: RTCPeerConnection[] };
+  pairs: { readonly print: string; readonly connections: RTCPeerConnection[] };
 };
 
 /**
@@ -13,17 +13,11 @@ export async function markConnections({ page }: RoomPage): Promise<void> {
     const algorithm: EcKeyGenParams = { name: "ECDSA", namedCurve: "P-256" };
     const certificate = await RTCPeerConnection.generateCertificate(algorithm);
     const print = String(certificate.getFingerprints()[0]?.value).toUpperCase();
-    window.pairs = { print, blocked: [], connections: [] };
-    const isBlocked = (sdp = "") => window.pairs.blocked.some((print) => sdp.includes(print));
+    window.pairs = { print, connections: [] };
     globalThis.RTCPeerConnection = class extends RTCPeerConnection {
       constructor(configuration?: RTCConfiguration) {
         super({ ...configuration, certificates: [certificate] });
         window.pairs.connections.push(this);
-      }
-      override setRemoteDescription({ type, sdp = "" }: RTCSessionDescriptionInit) {
-        if (!isBlocked(sdp)) return super.setRemoteDescription({ type, sdp });
-        this.addIceCandidate = async () => undefined;
-        return super.setRemoteDescription({ type, sdp: sdp.replace(/^a=candidate:.*\r\n/gm, "") });
       }
     };
   });
@@ -31,13 +25,6 @@ export async function markConnections({ page }: RoomPage): Promise<void> {
 
 function printOf({ page }: RoomPage): Promise<string> {
   return page.evaluate(() => window.pairs.print);
-}
-
-/** The two are introduced as usual, but learn no address of each other, so that ICE finds no way. */
-export async function blockPair(one: RoomPage, other: RoomPage): Promise<void> {
-  const block = (print: string) => window.pairs.blocked.push(print);
-  await one.page.evaluate(block, await printOf(other));
-  await other.page.evaluate(block, await printOf(one));
 }
 
 /** Closes what connects the two now. */

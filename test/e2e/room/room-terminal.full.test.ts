@@ -3,7 +3,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
-import { fullTest } from "../../support/full.ts";
 import { openRoomStage, type RoomPageGlobals, type RoomStage } from "../../support/pages/room-stage.ts";
 import type { SharePageGlobals } from "../../support/pages/share-stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -12,7 +11,7 @@ declare const window: RoomPageGlobals & SharePageGlobals;
 
 const TEXT = "From here to there. ".repeat(20_000);
 
-describe("a terminal and a browser in one room", { timeout: 120_000 }, () => {
+describe("a terminal and a browser in one room", { timeout: 600_000 }, () => {
   let stage: RoomStage;
   before(async () => {
     stage = await openRoomStage();
@@ -32,7 +31,7 @@ describe("a terminal and a browser in one room", { timeout: 120_000 }, () => {
     return { browser, terminal, folder };
   }
 
-  fullTest("chat, and pass a file each way", async (context) => {
+  it("chat, and pass a file each way", async (context) => {
     const { browser, terminal, folder } = await meet(context);
     const { page } = browser;
     assert.deepEqual((await browser.members())[0]?.state, { name: "ann" });
@@ -99,7 +98,7 @@ describe("a terminal and a browser in one room", { timeout: 120_000 }, () => {
     assert.match(stderr, /^(\* [ -~]+\n)+$/);
   });
 
-  fullTest("a full room ends the command with one sentence", async (context) => {
+  it("a full room ends the command with one sentence", async (context) => {
     const [first, second] = await Promise.all([stage.open(), stage.open()]);
     context.after(() => Promise.all([first.close(), second.close()]));
     const { link } = await first.join(undefined, { maxMembers: 2 });

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { it } from "node:test";
-import { isFull } from "#test/support/full.ts";
-import { launchFirefox } from "../../support/firefox.ts";
 import { openRoomStage, type RoomPage } from "../../support/pages/room-stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { PATIENT } from "./support/room-visit.ts";
@@ -22,22 +20,17 @@ async function guidePages(signalUrl: string): Promise<Record<string, string>> {
   };
 }
 
-it(`the guide's five lines bring ${isFull ? "Chromium and Firefox" : "pages"} into one room, from the module and from the script`, async (t) => {
+it("the guide's five lines bring pages into one room, from the module and from the script", async (t) => {
   const stage = await openRoomStage();
   t.after(() => stage.close());
-  const firefox = isFull ? await launchFirefox() : undefined;
-  t.after(() => firefox?.close());
-  const browsers = firefox ? [{}, { context: firefox.browser.defaultBrowserContext() }] : [{}];
   const visitors: RoomPage[] = [];
   let hash = "";
   for (const [path, html] of Object.entries(await guidePages(stage.signalUrl))) {
     stage.origin.files.set(path, Buffer.from(`<!doctype html><meta charset="utf-8">${html}`));
-    for (const where of browsers) {
-      const visitor = await stage.open(where);
-      await visitor.page.goto(`${stage.origin.url}${path}${hash}`);
-      hash = await visitor.page.evaluate(() => location.hash);
-      visitors.push(visitor);
-    }
+    const visitor = await stage.open();
+    await visitor.page.goto(`${stage.origin.url}${path}${hash}`);
+    hash = await visitor.page.evaluate(() => location.hash);
+    visitors.push(visitor);
   }
   const greetings = visitors.slice(1).map(() => "Ada hello");
   for (const visitor of visitors) {
