@@ -111,9 +111,9 @@ describe("a room of terminals", { timeout: 600_000 }, () => {
   );
 
   fullTest("says so when the last holder leaves during a transfer, and keeps running", async (context) => {
-    const from = plant(context, { video: randomBytes(2_000_000) });
+    const from = plant(context, { video: randomBytes(20_000_000) });
     const { ann, link } = await makeRoom(context, "--out", plant(context));
-    const bob = enter(context, "bob", link, "--upload-rate", "10000");
+    const bob = enter(context, "bob", link, "--upload-rate", "100000");
     bob.type(`/send ${join(from, "video")}`);
     await ann.said(/\/get 1 downloads it/);
     const ended = ann.endInput(`/get 1\n/get 7\n/send ${join(from, "missing")}\n/files\n`);
