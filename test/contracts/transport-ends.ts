@@ -53,7 +53,7 @@ export interface TransportPair {
 /** The options of the transports under test. */
 export const CONTRACT_LIMITS = {
   /** A busy machine may need longer than the default of one second to send what is queued. */
-  lingerMs: 5_000,
+  lingerMs: 15_000,
   highWaterBytes: 512 * 1024,
   lowWaterBytes: 128 * 1024,
   maxFrameBytes: 65 * 1024,

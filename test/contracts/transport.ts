@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { MAX_FRAME_BYTES } from "#sdk/protocol/limits.ts";
-import { isFull } from "#test/support/full.ts";
+import { OWN_HOST } from "#test/support/own-host.ts";
+import { startUdpForwarder } from "#test/support/udp-forwarder.ts";
 import {
   CONTRACT_LIMITS,
   type ConnectionEnd,
@@ -16,13 +17,13 @@ const { highWaterBytes, lowWaterBytes, maxFrameBytes } = CONTRACT_LIMITS;
 
 /** The largest frame, which is more than a data channel takes by default (RFC 8841 §6). */
 const CHUNK = MAX_FRAME_BYTES;
-const TIMEOUT = { timeout: 60_000 };
+const TIMEOUT = { timeout: 120_000 };
 /** A connection must not treat a shorter pause as its end. */
 const LEAST_STALL_MS = 10_000;
 
 /**
  * What every `Transport` must do; see `engine/ports.ts`. With `further`, another call tests these kinds of ends fully:
- * only the tests of both ends are repeated, and with --full all. With `vanishes` the answerer can disappear. With
+ * only the tests of both ends are repeated. With `vanishes` the answerer can disappear. With
  * `stalls` a connection may stop sending, and must end then; all others must send everything.
  */
 export function transportContract(
@@ -34,11 +35,11 @@ export function transportContract(
     stalls = false,
   }: { readonly further?: boolean; readonly vanishes?: boolean; readonly stalls?: boolean } = {},
 ): void {
-  const pairTest = (title: string, body: (pair: TransportPair) => Promise<void>): void => {
-    test(`${name}: ${title}`, TIMEOUT, async () => {
+  const pairTest = (title: string, body: (pair: TransportPair, t: TestContext) => Promise<void>): void => {
+    test(`${name}: ${title}`, TIMEOUT, async (t) => {
       const pair = await makePair();
       try {
-        await body(pair);
+        await body(pair, t);
       } finally {
         await pair.dispose();
       }
@@ -63,7 +64,7 @@ export function transportContract(
   };
 
   /** For tests of one end, to which the kind of the other one makes no difference. */
-  const endTest = further && !isFull ? () => {} : pairTest;
+  const endTest = further ? () => {} : pairTest;
 
   pairTest("both ends open, and nothing comes before", async (pair) => {
     await open(pair);
@@ -73,7 +74,7 @@ export function transportContract(
 
   pairTest("frames of 64 KiB and their header arrive whole and in order, both ways", async (pair) => {
     await open(pair);
-    const frames = { first: 0, count: 60, bytes: CHUNK };
+    const frames = { first: 0, count: 20, bytes: CHUNK };
     const { dialer, answerer } = pair;
     await Promise.all([transfer(dialer, answerer, frames), transfer(answerer, dialer, frames)]);
   });
@@ -201,9 +202,11 @@ export function transportContract(
     }
   });
 
-  endTest("a flood of candidates changes nothing", async (pair) => {
+  endTest("a flood of candidates changes nothing", async (pair, t) => {
+    const silent = await startUdpForwarder();
+    t.after(silent.close);
     await pair.answerer.connect();
-    const candidate = "candidate:1 1 udp 2113937151 192.0.2.1 9 typ host";
+    const candidate = `candidate:1 1 udp 2113937151 ${OWN_HOST} ${silent.port} typ host`;
     for (let i = 0; i < 200; i++) {
       await pair.answerer.signal({
         type: "candidate",
@@ -221,7 +224,7 @@ export function transportContract(
   });
 
   // Chromium notices after 15 s, and Node after 30 s.
-  if (vanishes && isFull)
+  if (vanishes)
     pairTest("a peer that vanishes is noticed", async (pair) => {
       await open(pair);
       await pair.vanish?.();

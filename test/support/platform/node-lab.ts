@@ -25,6 +25,17 @@ async function load({ wrtc }: NodeWebRtc): Promise<void> {
   lab.maxBufferedBytes = () => maxBufferedBytes() - CHUNK_BYTES;
 }
 
+/** Open connections would keep this process running. */
+export async function closeNodeConnections(): Promise<void> {
+  for (const name of ["dialer", "answerer"]) {
+    try {
+      globalThis.lab.close(name);
+    } catch {
+      // There was none.
+    }
+  }
+}
+
 /** All pairs share one lab, and each makes connections of its own. */
 export async function labInThisProcess(webRtc: NodeWebRtc): Promise<Page> {
   loading ??= load(webRtc);

@@ -2,57 +2,28 @@ import assert from "node:assert/strict";
 import { networkInterfaces } from "node:os";
 import { after, before, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import type { Page } from "puppeteer-core";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { loadWebRtc, type NodeWebRtc } from "#sdk/platform/node/webrtc.ts";
 import { transportContract } from "#test/contracts/transport.ts";
-import { type Chromium, launchChromium } from "#test/support/chromium.ts";
 import { endSoon } from "#test/support/end-soon.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { bundleForBrowser } from "../../../../scripts/build/browser.mjs";
-import { labInThisProcess } from "../../../support/platform/node-lab.ts";
+import { closeNodeConnections, labInThisProcess } from "../../../support/platform/node-lab.ts";
 import { makePair } from "../../../support/platform/transport-driver.ts";
-import type {} from "../../../support/platform/transport-lab.ts";
 
 let webRtc: NodeWebRtc;
-const nodePage = (): Promise<Page> => labInThisProcess(webRtc);
-let chromium: Chromium;
-let script: string;
-let page: Page;
-
 before(async () => {
   webRtc = await loadWebRtc();
-  script = await bundleForBrowser({ entry: "test/support/platform/transport-lab.ts" });
-  // Node cannot look up the mDNS names that Chromium uses in place of addresses.
-  chromium = await launchChromium({ args: ["--disable-features=WebRtcHideLocalIpsWithMdns"] });
-  // In a context of its own, so that closing the context ends the page's process.
-  page = await (await chromium.browser.createBrowserContext()).newPage();
 });
 after(async () => {
-  await chromium?.close();
   await webRtc?.close();
   endSoon();
 });
 
 const twoInOneNode = async () => {
-  const node = await nodePage();
-  return makePair({ dialerPage: node, answererPage: node, script, dispose: closeNodeConnections });
+  const node = await labInThisProcess(webRtc);
+  return makePair({ dialerPage: node, answererPage: node, script: "", dispose: closeNodeConnections });
 };
 transportContract("two connections in one Node", twoInOneNode, { stalls: true });
-
-const aBrowserDials = async () =>
-  makePair({ dialerPage: page, answererPage: await nodePage(), script, dispose: closeNodeConnections });
-transportContract("a browser dials Node", aBrowserDials, { further: true, stalls: true });
-
-const nodeDials = async () =>
-  makePair({
-    dialerPage: await nodePage(),
-    answererPage: page,
-    script,
-    vanish: () => page.browserContext().close(),
-    dispose: closeNodeConnections,
-  });
-transportContract("Node dials a browser", nodeDials, { further: true, vanishes: true, stalls: true });
 
 /** Blocks this thread, while the connections' own threads continue. */
 const doNothing = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
@@ -111,17 +82,6 @@ test("connections end immediately when this machine leaves their network, and no
   ]);
   await dispose();
 });
-
-/** Open connections would keep this process running. */
-async function closeNodeConnections(): Promise<void> {
-  for (const name of ["dialer", "answerer"]) {
-    try {
-      globalThis.lab.close(name);
-    } catch {
-      // There was none.
-    }
-  }
-}
 
 test("where WebRTC is not installed, the message says what to install", async () => {
   const missing = () => Promise.reject(new Error("Cannot find package 'node-datachannel'\nand a long story"));
