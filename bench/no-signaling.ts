@@ -39,14 +39,17 @@ const pages: Record<Kind, string> = {
   silent: blankPage(silent.url, "", { hasDefaults: true }),
 };
 const timesMs: Record<Kind, number[]> = { plain: [], down: [], silent: [] };
+const copies: Record<Kind, number[]> = { plain: [], down: [], silent: [] };
 try {
   for (let round = 0; round < rounds; round++)
     for (const kind of inTurn(KINDS, round)) {
       pace = new Pace(LATENCY_MS, BYTES_PER_SECOND);
       stage.origin.files.set("/load.html", Buffer.from(pages[kind] + LOADER));
+      stage.origin.log.reset();
       const viewer = await stage.open("/load.html");
       await viewer.page.waitForFunction("window.loadedMs > 0", { timeout: 60_000 });
       timesMs[kind].push(Number(await viewer.page.evaluate("window.loadedMs")));
+      copies[kind].push(stage.copies());
       await viewer.close();
     }
 } finally {
@@ -56,8 +59,13 @@ try {
 
 const ratios = (kind: Kind): number[] => timesMs[kind].map((ms, round) => ms / (timesMs.plain[round] ?? ms));
 printTable(
-  ["Page", "load time, ms", "÷ plain"],
-  KINDS.map((kind) => [kind, medianAndRange(timesMs[kind], 0), medianAndRange(ratios(kind))]),
+  ["Page", "load time, ms", "÷ plain", "copies"],
+  KINDS.map((kind) => [
+    kind,
+    medianAndRange(timesMs[kind], 0),
+    medianAndRange(ratios(kind)),
+    medianAndRange(copies[kind]),
+  ]),
 );
 console.log(
   JSON.stringify({ ...metric("downRatio", ratios("down")), ...metric("silentRatio", ratios("silent")) }),

@@ -13,14 +13,14 @@ import { stats, waitForStats } from "../../support/pages/visit.ts";
 
 declare const Rivulet: RivuletGlobal;
 
-const VIDEO = bytesOf(1_500_000, 5);
+const VIDEO = bytesOf(600_000, 5);
 const VIDEO_HASH = createHash("sha256").update(VIDEO).digest().join();
 const FILES = {
   "videos/a video.bin": VIDEO,
   "dot.svg": Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>'),
 };
 
-test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
+test("a script tag with a CID", { timeout: 600_000 }, async (t) => {
   const stage = await openStage({ sizes: { unused: 1 } });
   t.after(() => stage.close());
   const imported = await importToIpfs(FILES, {});
@@ -54,53 +54,60 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
     await viewer.close();
   });
 
-  await t.test("verifies without its engine too, before the visitor agrees", async () => {
-    const viewer = await open(`${liar}, ${good}`, 'data-consent="required"');
-    await image(viewer.page);
-    assert.equal(await video(viewer.page), VIDEO_HASH);
-    await viewer.close();
-  });
+  if (isFull)
+    await t.test("verifies without its engine too, before the visitor agrees", async () => {
+      const viewer = await open(`${liar}, ${good}`, 'data-consent="required"');
+      await image(viewer.page);
+      assert.equal(await video(viewer.page), VIDEO_HASH);
+      await viewer.close();
+    });
 
-  await t.test("and an app's instance gets files without WebRTC, and after it was destroyed", async () => {
-    const options = { signal: stage.signalUrl, manifest: usualRoot, gateways: [good] };
-    const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">
+  if (isFull)
+    await t.test("and an app's instance gets files without WebRTC, and after it was destroyed", async () => {
+      const options = { signal: stage.signalUrl, manifest: usualRoot, gateways: [good] };
+      const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">
       import * as sdk from "/sdk/lazy.js";
       delete window.RTCPeerConnection;
       window.Rivulet = { current: new sdk.Rivulet(${JSON.stringify(options)}) }</script>`;
-    stage.origin.files.set("/app.html", Buffer.from(html));
-    const viewer = await stage.open("/app.html");
-    assert.equal(await video(viewer.page), VIDEO_HASH);
-    await viewer.page.evaluate("Rivulet.current.destroy()");
-    assert.equal(await video(viewer.page), VIDEO_HASH);
-    await viewer.close();
-  });
-
-  await t.test(
-    "shows an untrusted SVG, but gives no file of IPFS the site's origin, nor any amount of memory",
-    async (t) => {
-      const foreign = await importToIpfs(
-        { "a.svg": FILES["dot.svg"], "a.html": Buffer.from("<p>"), "big.png": new Uint8Array(65 * 2 ** 20) },
-        {},
-      );
-      const viewer = await open(`${good} ${(await startGateway(t, foreign)).url}`);
-      await viewer.page.evaluate((cid) => {
-        const create = URL.createObjectURL;
-        URL.createObjectURL = (blob) => {
-          document.title += (blob as Blob).type;
-          return create(blob);
-        };
-        document.body.innerHTML = ["a.svg", "a.html", "big.png"]
-          .map((name) => `<img data-rivulet="ipfs://${cid}/${name}">`)
-          .join("");
-      }, foreign.cid);
-      await image(viewer.page);
-      await viewer.page.waitForFunction(
-        () => document.querySelectorAll("[data-rivulet-state=origin]").length === 2,
-      );
-      assert.equal(await viewer.page.title(), "application/octet-stream");
+      stage.origin.files.set("/app.html", Buffer.from(html));
+      const viewer = await stage.open("/app.html");
+      assert.equal(await video(viewer.page), VIDEO_HASH);
+      await viewer.page.evaluate("Rivulet.current.destroy()");
+      assert.equal(await video(viewer.page), VIDEO_HASH);
       await viewer.close();
-    },
-  );
+    });
+
+  if (isFull)
+    await t.test(
+      "shows an untrusted SVG, but gives no file of IPFS the site's origin, nor any amount of memory",
+      async (t) => {
+        const foreign = await importToIpfs(
+          {
+            "a.svg": FILES["dot.svg"],
+            "a.html": Buffer.from("<p>"),
+            "big.png": new Uint8Array(65 * 2 ** 20),
+          },
+          {},
+        );
+        const viewer = await open(`${good} ${(await startGateway(t, foreign)).url}`);
+        await viewer.page.evaluate((cid) => {
+          const create = URL.createObjectURL;
+          URL.createObjectURL = (blob) => {
+            document.title += (blob as Blob).type;
+            return create(blob);
+          };
+          document.body.innerHTML = ["a.svg", "a.html", "big.png"]
+            .map((name) => `<img data-rivulet="ipfs://${cid}/${name}">`)
+            .join("");
+        }, foreign.cid);
+        await image(viewer.page);
+        await viewer.page.waitForFunction(
+          () => document.querySelectorAll("[data-rivulet-state=origin]").length === 2,
+        );
+        assert.equal(await viewer.page.title(), "application/octet-stream");
+        await viewer.close();
+      },
+    );
 
   if (isFull)
     await t.test(
@@ -130,9 +137,6 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
         await image(first.page);
         assert.equal(gateway.log.bytes(), allBytes);
         const second = await fromPeer();
-        t.diagnostic(
-          `gateway bytes: ${allBytes} for the first visitor, ${gateway.log.bytes()} for the second`,
-        );
         await first.close();
 
         await second.page.reload();

@@ -7,14 +7,17 @@ import { deferred } from "#sdk/platform/timers.ts";
 import { plant } from "../../support/cli/run-cli.ts";
 import { launchFirefox } from "../../support/firefox.ts";
 import { fullTest } from "../../support/full.ts";
+import { holdResponses } from "../../support/hold-responses.ts";
+import { OWN_HOST } from "../../support/own-host.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { serverlessPage, startSuperPeer } from "../../support/super-peer.ts";
+import { startUdpForwarder } from "../../support/udp-forwarder.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { openTab, roleOf } from "../site/support/worker-page.ts";
 
 const NAME = "alps.jpg";
-const SIZE = 600_000;
+const SIZE = 200_000;
 const PATIENT = 'data-patience-ms="60000"';
 
 /** The super peer lacks the image, so that it can only come from a viewer or the origin. */
@@ -72,8 +75,9 @@ test("after the signaling server has gone, a newcomer loads from a viewer that c
   assertRight(stage, await fetchAll(first, [NAME]));
   await waitForStats(first, ({ peers }) => peers.length === 1);
   await stage.stopSignaling();
+  holdResponses(stage.origin, `/assets/${NAME}`);
   const newcomer = await stage.open("/both.html");
-  await waitForStats(newcomer, ({ peers }) => peers.length === 2);
+  await waitForStats(newcomer, ({ peers }) => peers.length === 2, 60);
   assertRight(stage, await fetchAll(newcomer, [NAME]));
   assert.equal((await stats(newcomer)).peerBytes, SIZE);
   assert.equal((await stats(first)).tracker, "up");
@@ -168,6 +172,8 @@ fullTest(
 fullTest("a site that lacks the overlay's script is told so once, and keeps working", async (t) => {
   const stage = await openStage({ sizes: { [NAME]: SIZE } });
   t.after(() => stage.close());
+  const silent = await startUdpForwarder();
+  t.after(silent.close);
   const { origin } = stage;
   const engine = await (await fetch(`${origin.url}/sdk/rivulet-engine.js`)).arrayBuffer();
   origin.files.set("/rivulet-engine.js", new Uint8Array(engine));
@@ -177,7 +183,10 @@ fullTest("a site that lacks the overlay's script is told so once, and keeps work
   ]) {
     origin.files.set(
       "/lacking.html",
-      serverlessPage([`127.0.0.1:9/${"A".repeat(43)}`], `data-engine="/rivulet-engine.js" ${signal}`),
+      serverlessPage(
+        [`${OWN_HOST}:${silent.port}/${"A".repeat(43)}`],
+        `data-engine="/rivulet-engine.js" ${signal}`,
+      ),
     );
     const viewer = await stage.open("/lacking.html");
     assertRight(stage, await fetchAll(viewer, [NAME]));

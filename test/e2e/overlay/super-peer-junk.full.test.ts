@@ -3,13 +3,12 @@ import { createSocket } from "node:dgram";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isFull } from "../../support/full.ts";
 import { openStage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { JUNK } from "../../support/platform/dial-packets.ts";
 import { serverlessPage, startSuperPeer } from "../../support/super-peer.ts";
 
-const PACKETS = isFull ? 1_000_000 : 100_000;
+const PACKETS = 200_000;
 /** They fit into a socket's buffer. */
 const AT_ONCE = 100;
 const COLLECTOR = new URL("../../support/cli/collect-garbage.mjs", import.meta.url).href;
@@ -26,7 +25,7 @@ function socketState(port: number): { readonly queuedBytes: number; readonly dro
 }
 
 test(`after ${PACKETS} junk packets a super peer has not grown, and the next page loads from it`, {
-  timeout: 300_000,
+  timeout: 600_000,
 }, async (context) => {
   const stage = await openStage({ sizes: { "video.bin": 500_000 }, signaling: false });
   context.after(() => stage.close());

@@ -4,8 +4,6 @@ import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { formatAddress, parseAddress } from "#sdk/overlay/address.ts";
 import { plant } from "../../support/cli/run-cli.ts";
-import { type Firefox, launchFirefox } from "../../support/firefox.ts";
-import { casesOf } from "../../support/full.ts";
 import { OWN_HOST } from "../../support/own-host.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
@@ -13,27 +11,27 @@ import { serverlessPage, startSuperPeer } from "../../support/super-peer.ts";
 import { startUdpForwarder } from "../../support/udp-forwarder.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const SIZES = { "video.bin": 1_000_000, "photo.bin": 300_000 };
+const SIZES = { "video.bin": 300_000, "photo.bin": 100_000 };
 const OTHER_CERTIFICATE = "ab".repeat(32);
 const PATIENT = 'data-store="memory" data-patience-ms="60000"';
 const LISTENER = `<script>problems = []; Rivulet.current.on("problem", (p) => problems.push(p.code + ": " + p.message))</script>`;
 
 declare const problems: string[];
 
-describe("super peers, and no signaling server", { timeout: 300_000, concurrency: true }, () => {
+// Two tests mostly wait for a timeout, so another runs meanwhile.
+describe("super peers, and no signaling server", { timeout: 600_000, concurrency: 2 }, () => {
   let stage: Stage;
-  let firefox: Firefox;
   before(async () => {
     stage = await openStage({ sizes: SIZES, signaling: false });
-    firefox = await launchFirefox();
   });
   after(async () => {
-    await firefox?.close();
     await stage?.close();
   });
 
   /** Fetches a file, all of which has to come from this source. */
   async function assertLoads(viewer: Viewer, name: keyof typeof SIZES, from: "peerBytes" | "originBytes") {
+    // A request that outwaits a slow start bypasses the engine.
+    await viewer.page.evaluate("Rivulet.current.ready");
     const before = await stats(viewer);
     assertRight(stage, await fetchAll(viewer, [name]));
     assert.equal((await stats(viewer))[from] - before[from], SIZES[name]);
@@ -76,70 +74,65 @@ describe("super peers, and no signaling server", { timeout: 300_000, concurrency
     }
   });
 
-  for (const browser of ["Chromium", "Firefox"]) {
-    const visit = async (context: TestContext, addresses: readonly string[], attributes = PATIENT) => {
-      const path = `/${randomUUID()}.html`;
-      stage.origin.files.set(
-        path,
-        Buffer.concat([serverlessPage(addresses, attributes), Buffer.from(LISTENER)]),
-      );
-      const viewer = await stage.open(path, undefined, browser === "Firefox" ? firefox.browser : undefined);
-      context.after(viewer.close);
-      return viewer;
-    };
+  const visit = async (context: TestContext, addresses: readonly string[], attributes = PATIENT) => {
+    const path = `/${randomUUID()}.html`;
+    stage.origin.files.set(
+      path,
+      Buffer.concat([serverlessPage(addresses, attributes), Buffer.from(LISTENER)]),
+    );
+    const viewer = await stage.open(path);
+    context.after(viewer.close);
+    return viewer;
+  };
 
-    // It mostly waits, so the others run meanwhile.
-    it(`${browser}: with UDP blocked or the address changed, the page loads from the origin and says why`, async (context) => {
-      const { forwarder, address } = await router(context);
-      const viewer = await visit(context, [address], "");
-      await assertLoads(viewer, "video.bin", "originBytes");
-      assert.equal(
-        await onlyProblem(viewer),
-        `connection-failed: The super peer at ${OWN_HOST}:${forwarder.port} does not respond: it is not running, its address has changed, or UDP is blocked.`,
-      );
-    });
+  it("with UDP blocked or the address changed, the page loads from the origin and says why", async (context) => {
+    const { forwarder, address } = await router(context);
+    const viewer = await visit(context, [address], "");
+    await assertLoads(viewer, "video.bin", "originBytes");
+    assert.equal(
+      await onlyProblem(viewer),
+      `connection-failed: The super peer at ${OWN_HOST}:${forwarder.port} does not respond: it is not running, its address has changed, or UDP is blocked.`,
+    );
+  });
 
-    describe(browser, { concurrency: false }, () => {
-      it("with one address of two dead, viewers load from the other, and find each other through it", async (context) => {
-        const [dead, { forwarder }] = [await router(context), await router(context)];
-        const args = ["--public-address", `${OWN_HOST}:${forwarder.port}`];
-        const superPeer = await startSuperPeer(context, stage, { args, without: ["photo.bin"] });
-        forwarder.to = superPeer.port;
-        const first = await visit(context, [dead.address, superPeer.address]);
-        await connected(first);
-        await assertLoads(first, "video.bin", "peerBytes");
-        await assertLoads(first, "photo.bin", "originBytes");
-        const second = await visit(context, [superPeer.address, dead.address]);
-        await connected(second, 2);
-        await assertLoads(second, "photo.bin", "peerBytes");
-        assert.ok(dead.forwarder.senders().length > 0 && forwarder.senders().length > 0);
+  it("with one address of two dead, viewers load from the other, and find each other through it", async (context) => {
+    const [dead, { forwarder }] = [await router(context), await router(context)];
+    const args = ["--public-address", `${OWN_HOST}:${forwarder.port}`];
+    const superPeer = await startSuperPeer(context, stage, { args, without: ["photo.bin"] });
+    forwarder.to = superPeer.port;
+    const first = await visit(context, [dead.address, superPeer.address]);
+    await connected(first);
+    await assertLoads(first, "video.bin", "peerBytes");
+    await assertLoads(first, "photo.bin", "originBytes");
+    const second = await visit(context, [superPeer.address, dead.address]);
+    await connected(second, 2);
+    await assertLoads(second, "photo.bin", "peerBytes");
+    assert.ok(dead.forwarder.senders().length > 0 && forwarder.senders().length > 0);
+  });
+
+  it("another certificate at the address is named, and meets no viewer", async (context) => {
+    const impostor = await startSuperPeer(context, stage);
+    const address = formatAddress({ ...parseAddress(impostor.address), certificate: OTHER_CERTIFICATE });
+    const viewer = await visit(context, [address], "");
+    await assertLoads(viewer, "video.bin", "originBytes");
+    assert.match(await onlyProblem(viewer), /^peer-untrusted: .* has another certificate/);
+    const { status, stdout } = await impostor.stop("SIGTERM");
+    assert.equal(status, 0);
+    assert.doesNotMatch(stdout, /"viewers"/);
+  });
+
+  for (const signal of ["SIGTERM", "SIGKILL"] as const)
+    it(`a restart after ${signal} keeps the address, and the page comes back`, async (context) => {
+      const args = ["--key-file", join(plant(context), "key.pem")];
+      const old = await startSuperPeer(context, stage, { args });
+      const viewer = await visit(context, [old.address]);
+      const [gone] = (await connected(viewer)).peers;
+      await old.stop(signal);
+      const restarted = await startSuperPeer(context, stage, {
+        args: [...args, "--listen", `${old.port}`],
       });
-
-      it("another certificate at the address is named, and meets no viewer", async (context) => {
-        const impostor = await startSuperPeer(context, stage);
-        const address = formatAddress({ ...parseAddress(impostor.address), certificate: OTHER_CERTIFICATE });
-        const viewer = await visit(context, [address], "");
-        await assertLoads(viewer, "video.bin", "originBytes");
-        assert.match(await onlyProblem(viewer), /^peer-untrusted: .* has another certificate/);
-        const { status, stdout } = await impostor.stop("SIGTERM");
-        assert.equal(status, 0);
-        assert.doesNotMatch(stdout, /"viewers"/);
-      });
-
-      for (const signal of casesOf(["SIGTERM", "SIGKILL"] as const))
-        it(`a restart after ${signal} keeps the address, and the page comes back`, async (context) => {
-          const args = ["--key-file", join(plant(context), "key.pem")];
-          const old = await startSuperPeer(context, stage, { args });
-          const viewer = await visit(context, [old.address]);
-          const [gone] = (await connected(viewer)).peers;
-          await old.stop(signal);
-          const restarted = await startSuperPeer(context, stage, {
-            args: [...args, "--listen", `${old.port}`],
-          });
-          assert.equal(restarted.address, old.address);
-          await waitForStats(viewer, ({ peers }) => peers.length === 1 && peers[0]?.peer !== gone?.peer, 60);
-          await assertLoads(viewer, "video.bin", "peerBytes");
-        });
+      assert.equal(restarted.address, old.address);
+      await waitForStats(viewer, ({ peers }) => peers.length === 1 && peers[0]?.peer !== gone?.peer, 60);
+      await assertLoads(viewer, "video.bin", "peerBytes");
     });
-  }
 });

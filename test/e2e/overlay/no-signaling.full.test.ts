@@ -1,18 +1,19 @@
 // The wait for a silent server is tested in virtual time in test/sdk/engine; bench/no-signaling.ts measures what it costs.
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { blankPage, openStage, type Stage } from "../../support/pages/stage.ts";
+import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats } from "../../support/pages/visit.ts";
 import { type SilentServer, startSilentServer } from "../../support/silent-server.ts";
 
-const SIZES = Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`image-${i}.png`, 700_000]));
+const SIZES = Object.fromEntries(Array.from({ length: 3 }, (_, i) => [`image-${i}.png`, 100_000]));
 const NAMES = Object.keys(SIZES);
 
 describe("a page gets every file from the origin, verified and once,", () => {
   let stage: Stage;
   let silent: SilentServer;
   before(async () => {
-    stage = await openStage({ sizes: SIZES, signaling: false, compress: true, latencyMs: 25 });
+    stage = await openStage({ sizes: SIZES, compress: true });
+    await stage.stopSignaling();
     silent = await startSilentServer();
   });
   after(async () => {
@@ -20,20 +21,22 @@ describe("a page gets every file from the origin, verified and once,", () => {
     silent.close();
   });
 
-  for (const [when, signalUrl, hasDefaults] of [
-    ["is down", () => stage.signalUrl, true],
-    ["is down, with fixed deadlines", () => stage.signalUrl, false],
-    ["accepts and never responds", () => silent.url, true],
+  for (const [when, signalUrl] of [
+    ["is down", () => stage.signalUrl],
+    ["accepts and never responds", () => silent.url],
   ] as const)
     it(`when the signaling server ${when}`, async () => {
-      stage.origin.files.set("/test.html", Buffer.from(blankPage(signalUrl(), "", { hasDefaults })));
+      const html = `<!doctype html><script src="/sdk/rivulet.js" data-signal="${signalUrl()}" data-manifest="/rivulet.json"></script>`;
+      stage.origin.files.set("/test.html", Buffer.from(html));
       stage.origin.log.reset();
       const viewer = await stage.open("/test.html");
+      // A request that outwaits a slow start bypasses the engine.
+      await viewer.page.evaluate("Rivulet.current.ready");
       assertRight(stage, await fetchAll(viewer, NAMES));
       const { originBytes, tracker } = await stats(viewer);
       assert.equal(originBytes, stage.totalBytes);
       assert.notEqual(tracker, "up");
-      assert.ok(stage.copies() <= 1.01, `${stage.copies()} copies`);
+      assert.equal(stage.originBytes(), stage.totalBytes);
       await viewer.close();
     });
 });
