@@ -84,8 +84,6 @@ export function withPatience(attributes = ""): string {
   return [attributes, ...missing.map(([name, value]) => `${name}="${value}"`)].join(" ");
 }
 
-export const withFixedDeadlines = withPatience;
-
 /** A page whose script tag serves nothing by itself: the tests call it. */
 export function blankPage(signalUrl: string, attributes = "", { hasDefaults = false } = {}): string {
   return `<!doctype html><meta charset="utf-8"><title>e2e</title>
