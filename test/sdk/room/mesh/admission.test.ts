@@ -4,7 +4,7 @@ import { minute, second } from "#sdk/base/time.ts";
 import { deferred } from "#sdk/platform/timers.ts";
 import { type Applicant, newMemberKey } from "#sdk/room/index.ts";
 import { SimRoom } from "#test/simulator/room/world.ts";
-import { casesOf, fullTest } from "#test/support/full.ts";
+import { casesOf } from "#test/support/full.ts";
 
 const ids = (members: readonly { id: string }[]) => members.map(({ id }) => id);
 
@@ -174,7 +174,7 @@ test("a member that does not respond stays while `keepAlive` says so, and gets i
   await world.until(() => other.leaves.length === 1, 7 * second);
 });
 
-fullTest("newcomers that wait form no room of their own, and keep no invited member out", async () => {
+test("newcomers that wait form no room of their own, and keep no invited member out", async () => {
   const world = new SimRoom();
   const { promise, resolve } = deferred();
   const asked = new Set<string>();
