@@ -2,7 +2,6 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import { NO_STATS, type RivuletStats, statsOf } from "#sdk/client/stats/statistics.ts";
 import { REASON_TEXTS } from "#sdk/protocol/index.ts";
 import { equal } from "../contracts/piece-store.ts";
-import { quiet } from "../support/site/element-page.ts";
 import { waitFor } from "../support/wait-for.ts";
 import { describe, it } from "./mocha.ts";
 import {
@@ -113,28 +112,30 @@ describe("The debug panel", () => {
     }),
   );
 
-  it(
-    "updates the stats, at most twice a second",
-    onStage(async ({ source, emit, texts, root }) => {
-      let reads = 0;
+  it("updates the stats, at most twice a second", () => {
+    const openedAt = performance.now();
+    return onStage(async ({ source, emit, texts, root }) => {
+      const readAt: number[] = [];
       const stats = { ...STATS, offloadRatio: 0.999, peers: STATS.peers.slice(1) };
       Object.defineProperty(source, "stats", {
         get: () => {
-          reads++;
+          readAt.push(performance.now());
           return stats;
         },
       });
       const row = root().querySelectorAll("[aria-label=Peers] tbody tr")[1];
       for (let i = 0; i < 50; i++) emit("stats", stats);
-      await quiet();
-      equal(reads, 0);
       await waitFor(() => texts("strong").join() === "> 99%");
-      equal(reads, 1);
+      // A busy machine only makes updates later.
+      equal(
+        readAt.every((at, index) => at - openedAt > 490 * (index + 1)),
+        true,
+      );
       equal(texts("[aria-label=Peers] tbody th")[0], "b0bb");
       // A row that stays is the same element, so that a selection in it is kept.
       equal(root().querySelector("[aria-label=Peers] tbody tr"), row ?? null);
-    }),
-  );
+    })();
+  });
 
   it(
     "shows the twenty largest resources, and tells how many there are",

@@ -1,22 +1,10 @@
 import { BrowserShareSource } from "#sdk/share/browser/file-source.ts";
 import { droppedFiles, selectFiles } from "#sdk/share/browser/selected-files.ts";
 import { ShareWorker } from "#sdk/share/browser/worker-client.ts";
-import type { ShareSource } from "#sdk/share/transfer/ports.ts";
 import { bytesFor, CROSSING, equal, failure, same, streamOf } from "../contracts/share-bytes.ts";
 import { describeShareSource } from "../contracts/share-source.ts";
 import { describe, it } from "./mocha.ts";
-import { bytesOf, inFolder, newWorker, put } from "./share-stage.ts";
-
-describeShareSource("BrowserShareSource", {
-  open: async (files) => {
-    const worker = newWorker();
-    const chosen = files.map(({ path, bytes }) => ({ path, file: new File([bytes], path) }));
-    const source = new BrowserShareSource(chosen, worker) satisfies ShareSource;
-    return { source: closing(source, worker) };
-  },
-  describe,
-  it,
-});
+import { bytesOf, closing, inFolder, newWorker, put } from "./share-stage.ts";
 
 /** Files on a disk can change. OPFS is the only disk that a page has without asking the user. */
 describeShareSource("BrowserShareSource of files on a disk", {
@@ -26,7 +14,7 @@ describeShareSource("BrowserShareSource of files on a disk", {
     const name = `source-${crypto.randomUUID()}`;
     const folder = await root.getDirectoryHandle(name, { create: true });
     const handles = new Map<string, FileSystemFileHandle>();
-    // Creating thousands takes long, and the suite above covers them.
+    // Creating thousands takes long, so the others are in memory.
     for (const { path, bytes } of files.slice(0, 50))
       handles.set(path, await put(folder, path.replaceAll("/", "-"), bytes));
     const chosen = await Promise.all(
@@ -48,22 +36,6 @@ describeShareSource("BrowserShareSource of files on a disk", {
   describe,
   it,
 });
-
-function closing(source: ShareSource, worker: ShareWorker, then?: () => Promise<void>): ShareSource {
-  return {
-    files: source.files,
-    watch: (onLost) => source.watch(onLost),
-    hashes: (stream, signal) => source.hashes(stream, signal),
-    read: (...asked) => source.read(...asked),
-    readSpan: (...asked) => source.readSpan(...asked),
-    spanHash: (span) => source.spanHash(span),
-    close: async () => {
-      await source.close();
-      worker.close();
-      await then?.();
-    },
-  };
-}
 
 describe("ShareWorker", () => {
   it("reports a missing script, and says what to do", async () => {

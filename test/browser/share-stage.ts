@@ -1,5 +1,6 @@
 import { OpfsShareSink, type StorageQuota } from "#sdk/share/browser/opfs-sink.ts";
 import { ShareWorker } from "#sdk/share/browser/worker-client.ts";
+import type { ShareSource } from "#sdk/share/transfer/ports.ts";
 import { bytesFor, piecesOf, streamOf } from "../contracts/share-bytes.ts";
 import type { Visit } from "../contracts/share-sink.ts";
 
@@ -88,4 +89,21 @@ export async function contents(
 
 export async function bytesOf(blob: Blob): Promise<Uint8Array> {
   return new Uint8Array(await blob.arrayBuffer());
+}
+
+/** The source, which ends its worker when it is closed. */
+export function closing(source: ShareSource, worker: ShareWorker, then?: () => Promise<void>): ShareSource {
+  return {
+    files: source.files,
+    watch: (onLost) => source.watch(onLost),
+    hashes: (stream, signal) => source.hashes(stream, signal),
+    read: (...asked) => source.read(...asked),
+    readSpan: (...asked) => source.readSpan(...asked),
+    spanHash: (span) => source.spanHash(span),
+    close: async () => {
+      await source.close();
+      worker.close();
+      await then?.();
+    },
+  };
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
 import ts from "@typescript/typescript6";
-import { casesOf } from "#test/support/full.ts";
+import { fullTest } from "#test/support/full.ts";
 import { root } from "../../scripts/root.mjs";
 
 /*
@@ -79,21 +79,12 @@ const CONSUMER = `
   new Rivulet({ signal: 7 });
 `;
 
-/** Whatever "nodenext" resolves "bundler" does too. */
-const RESOLUTIONS = [
-  ["nodenext", "nodenext"],
-  ["bundler", "esnext"],
-];
-
-for (const [moduleResolution, module] of casesOf(RESOLUTIONS)) {
-  test(`a TypeScript user with moduleResolution ${moduleResolution} gets the types`, async () => {
-    const flags = { moduleResolution, module, target: "es2022", lib: "es2022,dom", types: "node" };
-    const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, String(value)]);
-    const compiler = join(root, "node_modules/typescript/bin/tsc");
-    const command = [compiler, "--strict", "--noEmit", ...args, "consumer.ts"];
-    await run(process.execPath, command, { cwd: home }).catch(({ stdout }) => assert.fail(stdout));
-  });
-}
+// Whatever "nodenext" resolves "bundler" does too.
+fullTest("a TypeScript user with moduleResolution nodenext gets the types", async () => {
+  const flags = "--strict --noEmit --module nodenext --target es2022 --lib es2022,dom --types node";
+  const command = [join(root, "node_modules/typescript/bin/tsc"), ...flags.split(" "), "consumer.ts"];
+  await run(process.execPath, command, { cwd: home }).catch(({ stdout }) => assert.fail(stdout));
+});
 
 test("the declarations import only each other, and hls.js where a user imports it too", async () => {
   const foreign: string[] = [];

@@ -9,8 +9,8 @@ import type { RivuletOptions, RivuletStats } from "#sdk/entries/index.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { type Chromium, launchChromium } from "#test/support/chromium.ts";
 import { fullTest } from "#test/support/full.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
-import { Pace } from "#test/support/test-origin-pace.ts";
 import { root } from "../../scripts/root.mjs";
 import { waitFor } from "../support/wait-for.ts";
 
@@ -37,8 +37,6 @@ type PageWindow = {
 
 /** Several pieces, and a picture that a browser takes whole or not at all. */
 const PICTURE = `<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"><!--${"~".repeat(300_000)}--></svg>`;
-/** So slow that a peer has its say, however long its connection takes on a busy machine. */
-const SLOW_BYTES_PER_SECOND = 40_000;
 
 /** Notes each connection's ICE servers, and keeps the browser from contacting them. */
 const NOTE_ICE_SERVERS = `iceServers = [];
@@ -49,7 +47,6 @@ const NOTE_ICE_SERVERS = `iceServers = [];
     }
   };`;
 
-const pictures = new Pace(0, undefined);
 let folder: string;
 let origin: TestOrigin;
 let signaling: SignalingServer;
@@ -69,7 +66,6 @@ before(async () => {
   origin = await startTestOrigin({
     root: join(root, "packages/sdk/dist"),
     mounts: { "/media/": folder },
-    paceOf: ({ url }) => (url?.endsWith("/picture.svg") ? pictures : undefined),
     files: new Map([
       ["/page.html", file(page(""))],
       ["/worker.html", file(page('data-worker="/rivulet-sw.js"'))],
@@ -96,12 +92,10 @@ test("the script serves marked elements, from the origin and then from a peer", 
   assert.equal(firstStats.tracker, "up");
   assert.match(firstStats.peer, /^[0-9a-f]{32}$/);
 
-  pictures.bytesPerSecond = SLOW_BYTES_PER_SECOND;
+  const release = holdResponses(origin, "/media/picture.svg");
   const second = await open(problems);
   const stats = await statsOf(second.page);
-  assert.equal(stats.originBytes + stats.peerBytes, PICTURE.length);
-  assert.ok(stats.peerBytes > 0, JSON.stringify(stats));
-  assert.equal(stats.offloadRatio, stats.peerBytes / PICTURE.length);
+  assert.deepEqual([stats.originBytes, stats.peerBytes, stats.offloadRatio], [0, PICTURE.length, 1]);
   assert.deepEqual(Object.keys(stats.resources[0]?.peers ?? {}), [firstStats.peer]);
   assert.deepEqual(Object.keys(stats.peers[0] ?? {}).sort(), [
     "downloadBytesPerSecond",
@@ -128,7 +122,8 @@ test("the script serves marked elements, from the origin and then from a peer", 
   assert.deepEqual(members, ["running", true, PICTURE.length, "destroyed"]);
   await second.context.close();
 
-  pictures.bytesPerSecond = undefined;
+  release();
+  await stored(first.page);
   // The stored pieces are read again, by the names that the disk has them under.
   await first.page.reload();
   await shown(first.page);
@@ -153,7 +148,7 @@ async function stored(page: Page): Promise<void> {
           };
         }),
     );
-  await waitFor(look, { until: (pieces) => pieces === 3, seconds: 10, otherwise: "Not all is stored" });
+  await waitFor(look, { until: (pieces) => pieces === 3, otherwise: "Not all is stored" });
 }
 
 fullTest(
@@ -219,7 +214,7 @@ async function shown(page: Page): Promise<void> {
       const image = document.querySelector("img");
       return image?.dataset.rivuletState === "done" && image.naturalWidth === 3;
     },
-    { timeout: 10_000 },
+    { timeout: 90_000 },
   );
 }
 

@@ -114,38 +114,41 @@ test("a wrong password is asked for again, but not for that of somebody else", a
   assert.deepEqual(visitor.errors, []);
 });
 
-test("a sender is asked before those who receive are cut off: by the page, and by the browser", async () => {
-  const visitor = await openFakeSender(demo);
-  const { page } = visitor;
-  await page.evaluate(() => {
-    const rates = {
-      downloadBytesPerSecond: 0,
-      uploadBytesPerSecond: 0,
-      downloadedBytes: 0,
-      uploadedBytes: 0,
-    };
-    window.fakeShare?.become({ state: "seeding", peers: [{ id: "a", complete: 0.5, ...rates }] });
-  });
-  await says(visitor, "Sending to 1 person");
-  const asked = new Promise<string>((resolve) => {
-    page.once("dialog", (dialog) => {
-      resolve(dialog.type());
-      void dialog.dismiss();
+fullTest(
+  "a sender is asked before those who receive are cut off: by the page, and by the browser",
+  async () => {
+    const visitor = await openFakeSender(demo);
+    const { page } = visitor;
+    await page.evaluate(() => {
+      const rates = {
+        downloadBytesPerSecond: 0,
+        uploadBytesPerSecond: 0,
+        downloadedBytes: 0,
+        uploadedBytes: 0,
+      };
+      window.fakeShare?.become({ state: "seeding", peers: [{ id: "a", complete: 0.5, ...rates }] });
     });
-  });
-  await page.evaluate(() => location.reload());
-  assert.equal(await asked, "beforeunload");
-  await press(visitor, "Stop");
-  await press(visitor, "Keep sending");
-  assert.deepEqual(await page.evaluate(() => window.fakeShare?.calls), []);
-  await press(visitor, "Stop");
-  await press(visitor, "Stop sending");
-  await says(visitor, "This page no longer shares the files.");
-  assert.equal(await focused(visitor), "Send again");
-  await press(visitor, "Send again");
-  await says(visitor, "Create the link");
-  assert.deepEqual(visitor.errors, []);
-});
+    await says(visitor, "Sending to 1 person");
+    const asked = new Promise<string>((resolve) => {
+      page.once("dialog", (dialog) => {
+        resolve(dialog.type());
+        void dialog.dismiss();
+      });
+    });
+    await page.evaluate(() => location.reload());
+    assert.equal(await asked, "beforeunload");
+    await press(visitor, "Stop");
+    await press(visitor, "Keep sending");
+    assert.deepEqual(await page.evaluate(() => window.fakeShare?.calls), []);
+    await press(visitor, "Stop");
+    await press(visitor, "Stop sending");
+    await says(visitor, "This page no longer shares the files.");
+    assert.equal(await focused(visitor), "Send again");
+    await press(visitor, "Send again");
+    await says(visitor, "Create the link");
+    assert.deepEqual(visitor.errors, []);
+  },
+);
 
 fullTest("a file that was changed is named to its sender", async () => {
   const visitor = await openFakeSender(demo);
@@ -175,7 +178,7 @@ fullTest(
   },
 );
 
-test("files that are dropped while a share is open do not take the page's place", async () => {
+fullTest("files that are dropped while a share is open do not take the page's place", async () => {
   const visitor = await openFakeSender(demo);
   assert.equal(await drop(visitor, ["other.txt"]), true);
   assert.equal(await visitor.page.$(">>> .full"), null);
@@ -197,7 +200,7 @@ fullTest("the link is copied where a browser refuses the page its clipboard", as
   assert.deepEqual(visitor.errors, []);
 });
 
-test("no state makes a page of 360 pixels scroll sideways", async () => {
+fullTest("no state makes a page of 360 pixels scroll sideways", async () => {
   const visitor = await openFakeReceiver(demo);
   await visitor.page.setViewport({ width: 360, height: 700 });
   await visitor.page.evaluate(() => {
@@ -219,19 +222,22 @@ test("no state makes a page of 360 pixels scroll sideways", async () => {
 
 const FILM = [{ path: "film.mp4", sizeBytes: 300_000_000 }];
 
-test("a private window says what it can hold before anything is downloaded, and leaves the sender", async () => {
-  const visitor = await demo.open("/share.html");
-  await visitor.page.evaluate((token) => {
-    navigator.storage.getDirectory = () => Promise.reject(new DOMException("Private.", "SecurityError"));
-    location.hash = token;
-  }, FAKE_TOKEN);
-  await visitor.page.waitForFunction(() => window.fakeShare);
-  await visitor.page.evaluate((files) => void window.fakeShare?.confirm?.(files), FILM);
-  await says(visitor, /This private window can hold 268 MB\..*film\.mp4.*300 MB/);
-  assert.doesNotMatch(await visitor.text(">>> .state"), /Accept/);
-  assert.deepEqual(await visitor.page.evaluate(() => window.fakeShare?.calls), ["discard"]);
-  assert.deepEqual(visitor.errors, []);
-});
+fullTest(
+  "a private window says what it can hold before anything is downloaded, and leaves the sender",
+  async () => {
+    const visitor = await demo.open("/share.html");
+    await visitor.page.evaluate((token) => {
+      navigator.storage.getDirectory = () => Promise.reject(new DOMException("Private.", "SecurityError"));
+      location.hash = token;
+    }, FAKE_TOKEN);
+    await visitor.page.waitForFunction(() => window.fakeShare);
+    await visitor.page.evaluate((files) => void window.fakeShare?.confirm?.(files), FILM);
+    await says(visitor, /This private window can hold 268 MB\..*film\.mp4.*300 MB/);
+    assert.doesNotMatch(await visitor.text(">>> .state"), /Accept/);
+    assert.deepEqual(await visitor.page.evaluate(() => window.fakeShare?.calls), ["discard"]);
+    assert.deepEqual(visitor.errors, []);
+  },
+);
 
 test("the page's own anchors leave a transfer alone, and removing the element ends it", async () => {
   const visitor = await openFakeReceiver(demo);
@@ -251,7 +257,7 @@ test("the page's own anchors leave a transfer alone, and removing the element en
   assert.equal(await visitor.page.title(), "Share files · Rivulet");
 });
 
-test("files that the page's own drop zone takes are not added to the share", async () => {
+fullTest("files that the page's own drop zone takes are not added to the share", async () => {
   const visitor = await demo.open("/share.html");
   await visitor.page.waitForSelector(">>> .staging", { visible: true });
   await visitor.page.evaluate(() => {

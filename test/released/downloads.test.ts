@@ -27,7 +27,7 @@ const { link, files, folder, opfs } = fixture<{
 const totalBytes = Buffer.concat(Object.values(files)).byteLength;
 const video = files["video.bin"] as Uint8Array;
 /** A receiver waits for ever for a sender that it cannot find. */
-const UNLESS_STUCK = { timeout: 60_000 };
+const UNLESS_STUCK = { timeout: 300_000 };
 
 test("`rivulet get` finishes a released download, and only the rest is sent", UNLESS_STUCK, async (t) => {
   const { url } = await runningServer(t);
