@@ -3,7 +3,8 @@
 import { mkdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { type DemoPage, holdClipSegment, openDemo } from "../../test/demo/support/demo-stage.ts";
+import { holdClipSegment } from "../../test/demo/support/clip.ts";
+import { type DemoPage, openDemo } from "../../test/demo/support/demo-stage.ts";
 import { choose, press, shownLink } from "../../test/demo/support/share-visitors.ts";
 import { ensureGenerated, GENERATED_DIR } from "../assets/generate.ts";
 
@@ -39,7 +40,7 @@ try {
   // As in the tests, so that a busy machine gives the same picture.
   const release = holdClipSegment(demo.site, "segment-01.m4s");
   const second = await demo.open("/video.html", undefined, "2");
-  await second.until(() => second.page.evaluate(() => window.rivuletDemoStats?.().peers.length), Boolean);
+  await second.connected();
   release();
   await second.page.setViewport({ width: 1400, height: 930 });
   await second.complete();

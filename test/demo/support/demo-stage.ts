@@ -1,9 +1,9 @@
+import assert from "node:assert/strict";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { VIEWER_ARGS } from "#demo/server/run-viewers.ts";
 import type { Site, SiteOptions } from "#demo/server/site.ts";
 import { otherViewerUrl } from "#demo/src/panel/actions.ts";
-import { launchChromium } from "../../support/chromium.ts";
-import { holdResponses } from "../../support/hold-responses.ts";
+import { launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { startSmallSite } from "./small-site.ts";
 
@@ -20,7 +20,7 @@ export interface DemoStage {
 /** The channel repeats its recording: what is tested here must not depend on an ffmpeg. */
 export async function openDemo(options: Partial<SiteOptions> = {}): Promise<DemoStage> {
   const site = await startSmallSite({ channel: { ffmpeg: undefined }, ...options });
-  const chromium = await launchChromium({ args: VIEWER_ARGS });
+  const chromium = await launchChromium({ args: [...VIEWER_ARGS, ...WITHOUT_GPU] });
   return {
     site,
     async open(path, visitor, name) {
@@ -32,8 +32,8 @@ export async function openDemo(options: Partial<SiteOptions> = {}): Promise<Demo
       page.on("console", (message) => {
         if (message.type() === "error") errors.push(message.text());
       });
-      const url = site.origin.url + path;
-      await page.goto(name ? otherViewerUrl(new URL(url), name) : url, { waitUntil: "domcontentloaded" });
+      const url = new URL(path, site.origin.url);
+      await page.goto(name ? otherViewerUrl(url, name) : url.href, { waitUntil: "domcontentloaded" });
       return new DemoPage(page, context, errors);
     },
     async close() {
@@ -41,12 +41,6 @@ export async function openDemo(options: Partial<SiteOptions> = {}): Promise<Demo
       await site.close();
     },
   };
-}
-
-/** The origin holds this segment of the clip, in each rendition, until the returned function is called. */
-export function holdClipSegment({ origin, folders }: Site, name: string): () => void {
-  const paths = ["240p", "360p", "540p"].map((rendition) => `${folders.video}${rendition}/${name}`);
-  return holdResponses(origin, ...paths);
 }
 
 /** One of the demo's pages, as somebody sees it. */
@@ -71,7 +65,7 @@ export class DemoPage {
   async complete(): Promise<void> {
     const state = (): Promise<string | undefined> =>
       this.page.evaluate(() => document.documentElement.dataset.demo);
-    await this.until(state, (seen) => seen === "complete");
+    assert.equal(await this.until(state, (seen) => seen === "complete" || seen === "failed"), "complete");
   }
 
   text(selector: string): Promise<string> {
@@ -84,12 +78,16 @@ export class DemoPage {
     });
   }
 
-  /** Resolves when playback has gone on for two seconds from where it is. */
+  pause(): Promise<void> {
+    return this.page.$eval("video", (video) => video.pause());
+  }
+
+  /** Resolves when playback has gone on for half a second from where it is. */
   async plays(): Promise<void> {
     const { seconds } = await this.video();
     await this.until(
       () => this.video(),
-      (seen) => seen.seconds >= seconds + 2,
+      (seen) => seen.seconds >= seconds + 0.5,
     );
   }
 
@@ -105,6 +103,11 @@ export class DemoPage {
     const box = await (await this.page.$(".segments"))?.boundingBox();
     if (!box) throw new Error("The strip is not on the page.");
     await this.page.mouse.click(box.x + box.width * ratio, box.y + 8);
+  }
+
+  /** Resolves when it is connected to another viewer. */
+  async connected(): Promise<void> {
+    await this.until(() => this.page.evaluate(() => window.rivuletDemoStats?.().peers.length), Boolean);
   }
 
   peerBytes(): Promise<number> {

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
-import { accountOf } from "#demo/server/origin-account.ts";
 import { type OwnVideo, openOwnVideo } from "#demo/server/video/own-video.ts";
 import { findSource } from "#demo/server/video/source.ts";
 import { program } from "../../../scripts/setup/programs.mjs";
-import { holdResponses } from "../../support/hold-responses.ts";
+import type { TestOrigin } from "../../support/test-origin.ts";
 import { type DemoPage, type DemoStage, openDemo } from "./demo-stage.ts";
+import { holdDownloads } from "./hold-downloads.ts";
 
 /** Markup, a shell's quotes, a URL's delimiters and a page's placeholder. */
 export const AWKWARD_NAME = `-Zoë's "<b>clip" #1 50% $HOME {{signal}} 日本`;
@@ -41,30 +41,28 @@ export async function demoOf(t: TestContext, video: OwnVideo): Promise<DemoStage
   return demo;
 }
 
+/** Segments by their number from the start. */
+export type SegmentName = (number: number) => string;
+
 /**
- * Opens two viewers on hosts of their own, and asserts by the origin's log that the second got bytes from the first.
- * `early`: segments that the origin holds until a peer is connected, so that the machine's speed does not decide.
+ * Leaves the third to the fifth segment to peers. The origin holds the second until the returned function is called, so
+ * that a viewer can connect before it requests the third.
  */
-export async function assertShared(
-  t: TestContext,
-  demo: DemoStage,
-  early: readonly string[],
-): Promise<DemoPage> {
-  const { origin, folders } = demo.site;
-  const sentBytes = (): number => accountOf(origin.log, folders.video).sentBytes;
-  const first = await demo.open("/video.html", undefined, "1");
+export function leaveToPeers(origin: TestOrigin, folder: string, nameOf: SegmentName): () => void {
+  holdDownloads(origin, ...[2, 3, 4].map((number) => folder + nameOf(number)));
+  return holdDownloads(origin, folder + nameOf(1));
+}
+
+/** Opens a second viewer on a host of its own, which completes only with segments from `first`. */
+export async function assertShared(demo: DemoStage, first: DemoPage, nameOf: SegmentName): Promise<void> {
   await first.complete();
-  await first.page.$eval("video", (video) => video.pause());
-  const firstBytes = sentBytes();
-  const release = holdResponses(origin, ...early.map((name) => folders.video + name));
+  await first.pause();
+  const release = leaveToPeers(demo.site.origin, demo.site.folders.video, nameOf);
   const second = await demo.open("/video.html", undefined, "2");
-  await second.until(() => second.page.evaluate(() => window.rivuletDemoStats?.().peers.length), Boolean);
+  await second.connected();
   release();
   await second.complete();
-  const secondBytes = sentBytes() - firstBytes;
-  t.diagnostic(`The origin sent ${firstBytes} bytes to the first viewer, and ${secondBytes} to the second.`);
-  assert.ok(secondBytes < firstBytes * 0.8, `${secondBytes} of ${firstBytes} bytes`);
   await second.until(() => second.peerBytes(), Boolean);
   assert.deepEqual([...first.errors, ...second.errors], []);
-  return second;
+  await second.context.close();
 }

@@ -130,7 +130,6 @@ export async function says(visitor: DemoPage, text: string | RegExp): Promise<vo
   await visitor.until(
     () => visitor.text(">>> .root"),
     (all) => pattern.test(all),
-    10,
   );
 }
 

@@ -1,11 +1,13 @@
 import type { CDPSession, Page } from "puppeteer-core";
 import type { Site } from "#demo/server/site.ts";
-import { IN_PARALLEL, launchChromium } from "../../support/chromium.ts";
+import { IN_PARALLEL, launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { leaveOneRendition } from "./clip.ts";
 import { startSmallSite } from "./small-site.ts";
 
 const ARGS = [
   ...IN_PARALLEL,
+  ...WITHOUT_GPU,
   "--autoplay-policy=document-user-activation-required",
   "--use-fake-device-for-media-stream",
   "--use-fake-ui-for-media-stream",
@@ -22,6 +24,7 @@ export interface TogetherStage {
 
 export async function openTogether(): Promise<TogetherStage> {
   const site = await startSmallSite();
+  leaveOneRendition(site);
   const chromium = await launchChromium({ args: ARGS });
   const pages: Page[] = [];
   const errors: string[] = [];
@@ -87,6 +90,19 @@ export class Watcher {
       seconds: 60,
       otherwise: `No "${text}" in ${selector}`,
     });
+  }
+
+  /** For a text that `cause` shows only for a moment, which polling could miss. */
+  async seesBriefly(selector: string, text: string, cause: () => Promise<void>): Promise<void> {
+    const all = `[...document.querySelectorAll(${JSON.stringify(selector)})]`;
+    await this.read(`window.hasSeen = false;
+      window.observer?.disconnect();
+      window.observer = new MutationObserver(() => {
+        hasSeen ||= ${all}.some((each) => each.checkVisibility() && each.textContent.includes(${JSON.stringify(text)}));
+      });
+      observer.observe(document.body, { subtree: true, childList: true, characterData: true })`);
+    await cause();
+    await this.until("hasSeen");
   }
 
   async press(name: string): Promise<void> {

@@ -4,7 +4,7 @@ import { KnownDevices, type Page } from "puppeteer-core";
 import type { Site } from "#demo/server/site.ts";
 import { BOTH_WORK, onUpload, testDevice } from "../../demo/support/device-page.ts";
 import { startSmallSite } from "../../demo/support/small-site.ts";
-import { type Chromium, launchChromium } from "../../support/chromium.ts";
+import { type Chromium, launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { endSoon } from "../../support/end-soon.ts";
 import { fullTest } from "../../support/full.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -14,15 +14,15 @@ let chromium: Chromium;
 let url: string;
 before(async () => {
   site = await startSmallSite({ devices: { host: "127.0.0.1", tls: undefined } });
-  chromium = await launchChromium({ args: ["--ignore-certificate-errors"] });
+  chromium = await launchChromium({ args: [...WITHOUT_GPU, "--ignore-certificate-errors"] });
   url = `${site.url}/device.html`;
 });
 after(() => Promise.all([chromium.close(), site.close()]).then(endSoon));
 
 async function newPage(t: TestContext): Promise<Page> {
-  const page = await chromium.browser.newPage();
-  t.after(() => page.close());
-  return page;
+  const context = await chromium.browser.createBrowserContext();
+  t.after(() => context.close());
+  return context.newPage();
 }
 
 describe("the demo's device page", () => {
@@ -44,7 +44,7 @@ describe("the demo's device page", () => {
     await waitFor(() => ![...site.origin.files.keys()].some((path) => path.startsWith("/device/")));
   });
 
-  it("says no to the upload alone when the browser damages what it sends", async (t) => {
+  fullTest("says no to the upload alone when the browser damages what it sends", async (t) => {
     const damage = onUpload("frame = frame.slice(); frame[frame.length - 1] ^= 1");
     const text = await testDevice(await newPage(t), url, damage);
     assert.match(
@@ -63,13 +63,6 @@ describe("the demo's device page", () => {
     assert.doesNotMatch(text, /Upload to peers/);
   });
 
-  fullTest("says yes twice on a desktop", async (t) => {
-    const text = await testDevice(await newPage(t), url);
-    assert.match(text, BOTH_WORK);
-    assert.match(text, /Secure context Yes.*WebRTC Yes.*Media Source \(MSE\).*Storage Yes/);
-    assert.doesNotMatch(text, /has not started/);
-  });
-
   fullTest("tries both directions despite Global Privacy Control, and says that both are off", async (t) => {
     const text = await testDevice(await newPage(t), url, "navigator.globalPrivacyControl = true");
     assert.match(
@@ -78,11 +71,27 @@ describe("the demo's device page", () => {
     );
   });
 
-  fullTest("waits for a device that is slow to upload", async (t) => {
+  fullTest("does not blame the device when a WebSocket is refused", async (t) => {
+    for (const name of ["run", "signal"]) {
+      const refuse = `window.WebSocket = class extends WebSocket {
+        constructor(url) { super(String(url).replace("/device/${name}", "/missing")); }
+      }`;
+      const text = await testDevice(await newPage(t), url, refuse);
+      assert.match(text, /Download from peers Not tested.*Upload to peers Not tested The WebSocket/, name);
+    }
+  });
+});
+
+// These wait for the page's own timeouts.
+describe("the demo's device page", { concurrency: true }, () => {
+  fullTest("says yes twice on a desktop, although it is slow to upload", async (t) => {
     const late = onUpload(`window.resumed ??= new Promise((resolve) => setTimeout(resolve, 6000));
       const copy = frame.slice();
       return void resumed.then(() => send.call(this, copy))`);
-    assert.match(await testDevice(await newPage(t), url, late), BOTH_WORK);
+    const text = await testDevice(await newPage(t), url, late);
+    assert.match(text, BOTH_WORK);
+    assert.match(text, /Secure context Yes.*WebRTC Yes.*Media Source \(MSE\).*Storage Yes/);
+    assert.doesNotMatch(text, /has not started/);
   });
 
   fullTest("ends when the upload never arrives", async (t) => {
@@ -96,15 +105,5 @@ describe("the demo's device page", () => {
     }`;
     const text = await testDevice(await newPage(t), url, relayOnly);
     assert.match(text, /Download from peers No .*no connection.*Upload to peers No .*no connection/);
-  });
-
-  fullTest("does not blame the device when a WebSocket is refused", async (t) => {
-    for (const name of ["run", "signal"]) {
-      const refuse = `window.WebSocket = class extends WebSocket {
-        constructor(url) { super(String(url).replace("/device/${name}", "/missing")); }
-      }`;
-      const text = await testDevice(await newPage(t), url, refuse);
-      assert.match(text, /Download from peers Not tested.*Upload to peers Not tested The WebSocket/, name);
-    }
   });
 });

@@ -20,7 +20,7 @@ test("with the demo's signaling server off, a newcomer loads from a viewer, who 
   await newcomer.complete();
   assert.match(await newcomer.text("#you"), /[kM]B from peers.*server was off/);
   const stats = await newcomer.page.evaluate(() => window.rivuletDemoStats?.());
-  assert.ok(stats && stats.offloadRatio > 0.9, JSON.stringify(stats));
+  assert.equal(stats?.originBytes, 0);
 
   await first.page.type("#words", "nebula\n");
   await says(first, "#hits", /^nebula\.png[\d. ]+kBLoad$/);

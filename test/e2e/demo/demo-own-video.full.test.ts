@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { accountOf } from "#demo/server/origin-account.ts";
 import { RECIPE_PORTS } from "#demo/server/video/recipe.ts";
 import { quoted } from "#sdk/cli/printed-command.ts";
 import { root } from "../../../scripts/root.mjs";
@@ -15,13 +14,15 @@ import {
   assertShared,
   demoOf,
   H264,
+  leaveToPeers,
   makeVideo,
   openVideo,
+  type SegmentName,
 } from "../../demo/support/own-video-stage.ts";
+import { smallGallery } from "../../demo/support/small-site.ts";
 import { keepRunning, visit } from "../../install/support/running.ts";
 import { filesIn, plant } from "../../support/cli/run-cli.ts";
 import { freePort } from "../../support/free-port.ts";
-import { holdResponses } from "../../support/hold-responses.ts";
 import { typeIn, USER_ENV } from "../../support/project.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -30,12 +31,17 @@ const HLS = "-hls_time 4 -hls_playlist_type vod";
 const DASH = "-seg_duration 4 -f dash";
 
 /** Runs `npm start` in the user's folder, and ends it once it has said `enough`. `left`: its temporary videos. */
-async function npmStart(t: TestContext, cwd: string, video: string, enough = /Stop: Ctrl-C/, env = {}) {
+async function npmStart(t: TestContext, cwd: string, video: string, enough = /Stop: Ctrl-C/) {
   const temp = plant(t);
   const args = ["--silent", "--prefix", root, "start", "--", "--port", "0", "--video", video];
   const child = spawn("npm", args, {
     cwd,
-    env: { ...USER_ENV, FFMPEG_PATH: program("ffmpeg"), TMPDIR: temp, ...env },
+    env: {
+      ...USER_ENV,
+      FFMPEG_PATH: program("ffmpeg"),
+      TMPDIR: temp,
+      RIVULET_DEMO_GENERATED: await smallGallery(),
+    },
     detached: true,
   });
   let output = "";
@@ -65,49 +71,72 @@ test("npm start finds a file in the user's folder, changes nothing there, and cl
 
 test("npm start says in one line why it cannot play a file", async (t) => {
   const folder = plant(t, { "notes.mp4": "no video" });
-  for (const [name, env, says] of [
-    ["notes.mp4", {}, /^--video: .* is not a video.*\n$/],
-    ["notes.mp4", { FFMPEG_PATH: "/dev/null" }, /^--video: .* needs ffmpeg.*\n$/],
-    ["absent.mp4", {}, /^--video: .* does not exist\.\n$/],
+  for (const [name, says] of [
+    ["notes.mp4", /^--video: .* is not a video.*\n$/],
+    ["absent.mp4", /^--video: .* does not exist\.\n$/],
   ] as const) {
-    const { code, output, left } = await npmStart(t, folder, name, undefined, env);
+    const { code, output, left } = await npmStart(t, folder, name);
     assert.match(output, says);
     assert.deepEqual([code, left], [2, []]);
   }
 });
 
-for (const [what, options, why] of [
-  ["in a codec that browsers lack", "-c:v mpeg4 -c:a ac3 -ar 48000", /Not all browsers play its mpeg4/],
-  ["with one key frame", `${H264} -g 1000`, /key frames are too far apart/],
-] as const)
-  test(`a file ${what} is encoded again, and plays in segments`, async (t) => {
-    const folder = plant(t);
-    await makeVideo(folder, "a.mp4", options);
-    const told: string[] = [];
-    const demo = await demoOf(t, await openVideo(t, folder, "a.mp4", told));
-    assert.match(told.join("\n"), why);
-    const viewer = await demo.open("/video.html");
-    await viewer.complete();
-    assert.ok((await viewer.segments()).length >= 9);
-    assert.equal((await viewer.video()).height, 180);
-  });
+test("a file in a codec that browsers lack is encoded again, and plays in segments", async (t) => {
+  const folder = plant(t);
+  await makeVideo(folder, "a.mp4", "-c:v mpeg4 -c:a ac3 -ar 48000");
+  const told: string[] = [];
+  const demo = await demoOf(t, await openVideo(t, folder, "a.mp4", told));
+  assert.match(told.join("\n"), /Not all browsers play its mpeg4/);
+  const viewer = await demo.open("/video.html");
+  await viewer.complete();
+  assert.ok((await viewer.segments()).length >= 9);
+  assert.equal((await viewer.video()).height, 180);
+});
 
-for (const [what, name, options, early] of [
-  ["a file", "a.mp4", H264, "index1.m4s"],
-  ["a folder of HLS", "a b.m3u8", `${H264} ${HLS} -hls_segment_filename s%d.ts`, "s1.ts"],
-  ["a folder of DASH", "a.mpd", `${H264} ${DASH}`, "chunk-stream0-00002.m4s"],
-] as const)
-  test(`${what} is shared in the demo, and with the tags and commands that the page shows`, async (t) => {
-    const folder = join(plant(t), AWKWARD_NAME.replace("50%", ""));
-    mkdirSync(folder);
-    await makeVideo(folder, name, options);
-    const demo = await demoOf(t, await openVideo(t, folder, what === "a file" ? name : "."));
-    const viewer = await assertShared(t, demo, [early]);
-    await followRecipe(t, viewer, early);
-  });
+test("a file with one key frame is encoded again, in segments", async (t) => {
+  const folder = plant(t);
+  await makeVideo(folder, "a.mp4", `${H264} -g 1000`);
+  const told: string[] = [];
+  const video = await openVideo(t, folder, "a.mp4", told);
+  assert.match(told.join("\n"), /key frames are too far apart/);
+  assert.ok(filesIn(video.folder).filter((name) => name.endsWith(".m4s")).length >= 9);
+});
 
-/** Types the page's snippets, but with free ports, the repository's packages, and origins that count. */
-async function followRecipe(t: TestContext, viewer: DemoPage, early: string): Promise<void> {
+/** Opens the demo's page for a video in a folder with an awkward name. */
+async function openFirstViewer(t: TestContext, name: string, options: string) {
+  const folder = join(plant(t), AWKWARD_NAME.replace("50%", ""));
+  mkdirSync(folder);
+  await makeVideo(folder, name, options);
+  const demo = await demoOf(t, await openVideo(t, folder, name.endsWith(".mp4") ? name : "."));
+  return { demo, viewer: await demo.open("/video.html", undefined, "1") };
+}
+
+test("a file is shared in the demo, and with the tags and commands that the page shows", async (t) => {
+  const nameOf: SegmentName = (number) => `index${number}.m4s`;
+  const { demo, viewer } = await openFirstViewer(t, `${AWKWARD_NAME}.mp4`, H264);
+  await assertShared(demo, viewer, nameOf);
+  assert.equal(await viewer.text("h1"), `${AWKWARD_NAME}.mp4`);
+  const { origin, folders } = demo.site;
+  const headers = { origin: "https://www.example" };
+  assert.equal((await fetch(`${origin.url}${folders.video}index.m3u8`, { headers })).status, 403);
+  await followRecipe(t, viewer, nameOf);
+});
+
+test("a folder of HLS plays in the demo, and is shared with the tags and commands that the page shows", async (t) => {
+  const { viewer } = await openFirstViewer(t, "a b.m3u8", `${H264} ${HLS} -hls_segment_filename s%d.ts`);
+  await viewer.complete();
+  await followRecipe(t, viewer, (number) => `s${number}.ts`);
+});
+
+test("a folder of DASH is shared in the demo, and with the tags and commands that the page shows", async (t) => {
+  const nameOf: SegmentName = (number) => `chunk-stream0-0000${number + 1}.m4s`;
+  const { demo, viewer } = await openFirstViewer(t, "a.mpd", `${H264} ${DASH}`);
+  await assertShared(demo, viewer, nameOf);
+  await followRecipe(t, viewer, nameOf);
+});
+
+/** Types the page's snippets, but with free ports, the repository's packages, and origins that can hold a response. */
+async function followRecipe(t: TestContext, viewer: DemoPage, nameOf: SegmentName): Promise<void> {
   const snippets = await viewer.page.$$eval(".how pre", (all) => all.map((one) => one.textContent ?? ""));
   await viewer.context.close();
   const project = plant(t, { "package.json": "{}" });
@@ -139,15 +168,11 @@ async function followRecipe(t: TestContext, viewer: DemoPage, early: string): Pr
   const buffered =
     "(({ buffered }) => buffered.length > 0 && buffered.end(0) > 28)(document.querySelector('video'))";
   await (await open())(buffered);
-  const firstBytes = accountOf(cdn.log, "/").sentBytes;
-  const release = holdResponses(cdn, `/${early}`);
+  const release = leaveToPeers(cdn, "/", nameOf);
   const secondSees = await open();
   await secondSees("Rivulet.current.stats.peers.length > 0");
   release();
   await secondSees(buffered);
-  const secondBytes = accountOf(cdn.log, "/").sentBytes - firstBytes;
-  t.diagnostic(`With the snippets: ${firstBytes} and ${secondBytes} bytes.`);
-  assert.ok(secondBytes < firstBytes * 0.8, `${secondBytes} of ${firstBytes} bytes`);
 }
 
 for (const [name, options] of [

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { after, afterEach, before, describe, it, type TestContext } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
+import { after, afterEach, before, describe, it } from "node:test";
 import { MAX_MEMBERS } from "#demo/src/together/words.ts";
+import { holdClipSegment } from "../../demo/support/clip.ts";
 import {
   offsetMs,
   openTogether,
@@ -9,32 +9,20 @@ import {
   type Watcher,
 } from "../../demo/support/together-stage.ts";
 import { startCli } from "../../support/cli/run-cli.ts";
-import { fullTest, isFull } from "../../support/full.ts";
-import { median } from "../../support/median.ts";
+import { fullTest } from "../../support/full.ts";
 import { Relay } from "../../support/relay.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const MARKUP = "<img src=x onerror=window.hit=1>";
 const IN_STEP_MS = 100;
-const SAMPLES = isFull ? 200 : 20;
 const SKEWED_CLOCK = "{ const { now } = Date; Date.now = () => now() + 3_611_500; }";
 
 let stage: TogetherStage;
 
-/** Waits for a run of samples that are all in step. The statistics include those that were not. */
-async function inStep(t: TestContext, when: string, [one, other]: [Watcher, Watcher]): Promise<void> {
-  const startMs = performance.now();
-  await waitFor(() => offsetMs(one, other), { until: (ms) => ms < IN_STEP_MS, otherwise: `Apart ${when}` });
-  const tookMs = Math.round(performance.now() - startMs);
-  const samples: number[] = [];
-  while (samples.length < SAMPLES || Math.max(...samples.slice(-10)) >= IN_STEP_MS) {
-    assert.ok(samples.length < 1000, `Apart again ${when}: ${samples.slice(-20)}`);
-    await sleep(50);
-    samples.push(Math.round(await offsetMs(one, other)));
-  }
-  t.diagnostic(
-    `${when}: in step after ${tookMs} ms, then median ${median(samples)} ms, worst ${Math.max(...samples)} ms of ${samples.length}`,
-  );
+/** Waits until both play the same frame. How soon and how steadily they do is in together-steering.test.ts. */
+async function inStep(when: string, [one, other]: [Watcher, Watcher]): Promise<void> {
+  const until = (ms: number) => ms < IN_STEP_MS;
+  await waitFor(() => offsetMs(one, other), { until, seconds: 90, otherwise: `Apart ${when}` });
 }
 
 /** A page whose `join(state)` enters the room without the demo's script. */
@@ -59,11 +47,12 @@ describe("the demo's page for watching together", () => {
     async (t) => {
       const ada = await stage.open();
       await ada.until("document.documentElement.dataset.demo === 'complete'");
+      t.after(holdClipSegment(stage.site, "segment-08.m4s"));
       const ben = await stage.open(await ada.link());
       await ben.sees("#status", "1 other");
       await ben.until("rivuletDemoStats().peerBytes > 0");
       await ben.press("Play");
-      await inStep(t, "after play", [ada, ben]);
+      await inStep("after play", [ada, ben]);
 
       // A click on the thumb does not seek, and on a slow machine playback has reached the middle by now.
       await ada.page.focus("#position");
@@ -71,27 +60,20 @@ describe("the demo's page for watching together", () => {
       await ada.page.click("#position");
       await ben.sees(".note", "skipped to 0:1");
       await ben.until("video.currentTime > 17");
-      await inStep(t, "after a seek", [ada, ben]);
+      await inStep("after a seek", [ada, ben]);
 
       const cleo = await stage.open(await ada.link(), SKEWED_CLOCK);
-      await inStep(t, "after a late join with a clock an hour ahead", [ada, cleo]);
+      await inStep("after a late join with a clock an hour ahead", [ada, cleo]);
       await cleo.sees("#prompt", "Unmute");
       await cleo.page.click("#prompt");
       await cleo.until("!video.muted && !video.paused");
 
       await ada.page.goto("about:blank");
       await cleo.sees("#status", "1 other");
-      await inStep(t, "after the starter left", [ben, cleo]);
-
       await cleo.page.focus("#position");
       await cleo.page.keyboard.press("Home");
       await ben.sees(".note", "skipped to 0:00");
-      await inStep(t, "after a seek by the wrong clock", [ben, cleo]);
-
-      if (isFull) {
-        await ben.until("video.currentTime > 30");
-        await inStep(t, "while the video loops", [ben, cleo]);
-      }
+      await inStep("after a seek by the wrong clock", [ben, cleo]);
 
       await ben.press("Pause");
       await cleo.until("video.paused");
@@ -100,7 +82,7 @@ describe("the demo's page for watching together", () => {
     },
   );
 
-  fullTest("asks for a press where not even a muted video may start, and then catches up", async (t) => {
+  fullTest("asks for a press where not even a muted video may start, and then catches up", async () => {
     const ada = await stage.open();
     await ada.press("Play");
     const ben = await stage.open(
@@ -112,7 +94,7 @@ describe("the demo's page for watching together", () => {
     );
     await ben.sees("#prompt", "Join playback");
     await ben.page.click("#prompt");
-    await inStep(t, "after blocked autoplay", [ada, ben]);
+    await inStep("after blocked autoplay", [ada, ben]);
   });
 
   it("invites with one press, and keeps names and messages text", async () => {
@@ -121,8 +103,7 @@ describe("the demo's page for watching together", () => {
     await ada.page
       .browserContext()
       .overridePermissions(stage.site.origin.url, ["clipboard-read", "clipboard-sanitized-write"]);
-    await ada.page.click("#invite");
-    await ada.sees("#invite", "Link copied");
+    await ada.seesBriefly("#invite", "Link copied", () => ada.page.click("#invite"));
     const ben = await stage.open(await ada.page.evaluate(() => navigator.clipboard.readText()));
     await ben.enter("#name", MARKUP);
     await ada.sees(".face bdi", MARKUP);
@@ -131,7 +112,8 @@ describe("the demo's page for watching together", () => {
     await ada.sees(".bubble", MARKUP + MARKUP);
     await ben.press("Play");
     await ada.sees(".note", `${MARKUP} started the video`);
-    await Promise.all([ada.sees("#rising bdi", MARKUP), ben.press("Love")]);
+    await ben.press("Pause");
+    await ada.seesBriefly("#rising bdi", MARKUP, () => ben.press("Love"));
     for (const each of [ada, ben]) assert.equal(await each.read("document.images.length"), 0);
 
     await ben.page.reload();

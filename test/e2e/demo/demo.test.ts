@@ -2,9 +2,15 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { describe, it } from "node:test";
+import type { WriteStream } from "node:tty";
 import { fileURLToPath } from "node:url";
+import { readOptions } from "#demo/server/options.ts";
+import { runViewers } from "#demo/server/run-viewers.ts";
+import type { Site } from "#demo/server/site.ts";
+import { Terminal } from "#demo/server/terminal.ts";
 import { program } from "../../../scripts/setup/programs.mjs";
-import { smallGallery } from "../../demo/support/small-site.ts";
+import { leaveClipToPeers, leaveOneRendition } from "../../demo/support/clip.ts";
+import { smallGallery, startSmallSite } from "../../demo/support/small-site.ts";
 import { fullTest } from "../../support/full.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
@@ -40,28 +46,44 @@ function copies(output: string): number {
   return Number(/\(([\d.]+) copies\)/.exec(output)?.[1]);
 }
 
-/** What the viewers received, less what the origin's log has. */
-function savedMB(output: string): number {
-  const [, sent, received] = /origin sent ([\d.]+) MB .* received ([\d.]+) MB/.exec(output) ?? [];
-  return Number(received) - Number(sent);
+const TELL_CONNECTED = `const timer = setInterval(() => {
+  if (!window.rivuletDemoStats?.().peers.length) return;
+  clearInterval(timer);
+  fetch("/connected");
+}, 50);`;
+
+/** Leaves the clip to peers when the viewer of this host comes. Its page says when it has one. */
+function holdUntilConnected(site: Site, host: string): void {
+  const { files, server } = site.origin;
+  const page = new TextDecoder().decode(files.get("/video.html"));
+  files.set("/video.html", Buffer.from(`${page}<script src="/tell-connected.js"></script>`));
+  files.set("/tell-connected.js", Buffer.from(TELL_CONNECTED)).set("/connected", Buffer.from("ok"));
+  let release: (() => void) | undefined;
+  server.prependListener("request", ({ url, headers }) => {
+    if (!headers.host?.startsWith(host)) return;
+    release ??= leaveClipToPeers(site);
+    if (url === "/connected") release();
+  });
 }
 
 describe("npm start", () => {
-  fullTest("shows three viewers of the gallery: those who come later take it from the first", async (t) => {
-    const { code, output } = await start(["--viewers", "3", "--patience", "60"]);
+  fullTest("shows two viewers of the gallery: the second takes it from the first", async () => {
+    const { code, output } = await start(["--viewers", "2", "--patience", "60"]);
     assert.equal(code, 0, output);
-    t.diagnostic(output.trim().split("\n").slice(-2).join(" "));
-    assert.ok(copies(output) <= 1.2, output);
+    assert.equal(copies(output), 1, output);
   });
 
-  it("serves until it is told to end, and says what the live channel lacks without ffmpeg", async () => {
-    const { code, output } = await start(["--port", "0"], /Stop: Ctrl-C/);
-    assert.equal(code, 0, output);
-    assert.match(output, /FFMPEG_PATH is "\/dev\/null".*shows no clock/);
-    assert.match(output, /Live +streaming/);
-    assert.match(output, /Status +http:\/\/127\.0\.0\.1:\d+\/status#token=/);
-    assert.match(output, /Super peer 127\.0\.0\.1:\d+\//);
-  });
+  fullTest(
+    "serves until it is told to end, and says what the live channel lacks without ffmpeg",
+    async () => {
+      const { code, output } = await start(["--port", "0"], /Stop: Ctrl-C/);
+      assert.equal(code, 0, output);
+      assert.match(output, /FFMPEG_PATH is "\/dev\/null".*shows no clock/);
+      assert.match(output, /Live +streaming/);
+      assert.match(output, /Status +http:\/\/127\.0\.0\.1:\d+\/status#token=/);
+      assert.match(output, /Super peer 127\.0\.0\.1:\d+\//);
+    },
+  );
 
   fullTest("serves without WebRTC for Node too, and says that it has no super peer", async () => {
     const { code, output } = await start(["--port", "0"], /Stop: Ctrl-C/, { NODE_OPTIONS: "--no-addons" });
@@ -69,16 +91,29 @@ describe("npm start", () => {
     assert.match(output, /Super peer not running.*node-datachannel/);
   });
 
-  // Both pages are tested in demo-pages.test.ts; these are the viewers that `npm start` opens there.
-  for (const page of ["video", "live"])
-    fullTest(`shows two viewers of the ${page} page`, async (t) => {
-      const { code, output } = await start(["--viewers", "2", "--page", page]);
-      assert.equal(code, 0, output);
-      t.diagnostic(output.trim().split("\n").slice(-2).join(" "));
-      assert.match(output, /viewer 2 complete/);
-      // The machine's speed decides how many segments precede the connection. demo-pages.test.ts controls that, and counts copies.
-      if (page === "video") assert.ok(savedMB(output) > 0, output);
+  // In this process, because the test has to hold the origin.
+  fullTest("shows two viewers of the video page, who cost the origin at most 1.2 copies", async (t) => {
+    const site = await startSmallSite();
+    t.after(() => site.close());
+    leaveOneRendition(site);
+    holdUntilConnected(site, "viewer-2.localhost");
+    const lines: string[] = [];
+    const code = await runViewers({
+      site,
+      options: readOptions(["--viewers", "2", "--page", "video"]),
+      terminal: new Terminal({ write: (text: string) => lines.push(text) > 0 } as WriteStream),
+      interrupted: new AbortController().signal,
     });
+    const output = lines.join("");
+    assert.equal(code, 0, output);
+    assert.match(output, /viewer 2 complete/);
+    assert.ok(copies(output) <= 1.2, output);
+  });
+
+  fullTest("puts the channel on air for viewers of the live page", async () => {
+    const { output } = await start(["--viewers", "1", "--page", "live"], /Live +streaming/);
+    assert.match(output, /Live +streaming/);
+  });
 
   it("names the option it does not know, and the nearest one it does", async () => {
     const { code, output } = await start(["--viewer", "3"]);

@@ -1,0 +1,27 @@
+import type { Site } from "#demo/server/site.ts";
+import { holdDownloads } from "./hold-downloads.ts";
+
+const ONE_RENDITION = `#EXTM3U
+#EXT-X-STREAM-INF:BANDWIDTH=152900,RESOLUTION=426x240,CODECS="avc1.4d4016,mp4a.40.2"
+240p/index.m3u8
+`;
+
+/** Players choose a rendition by the machine's speed, and share only if they choose the same. */
+export function leaveOneRendition({ origin, folders }: Site): void {
+  origin.files.set(`${folders.video}index.m3u8`, Buffer.from(ONE_RENDITION));
+}
+
+/** The origin holds this segment of the clip, in each rendition, until the returned function is called. */
+export function holdClipSegment({ origin, folders }: Site, name: string): () => void {
+  const paths = ["240p", "360p", "540p"].map((rendition) => `${folders.video}${rendition}/${name}`);
+  return holdDownloads(origin, ...paths);
+}
+
+/**
+ * Leaves all but two segments to peers. The origin holds the second until the returned function is called, so that a
+ * viewer can connect before it requests the third.
+ */
+export function leaveClipToPeers(site: Site): () => void {
+  for (let number = 2; number <= 8; number++) holdClipSegment(site, `segment-0${number}.m4s`);
+  return holdClipSegment(site, "segment-01.m4s");
+}
