@@ -2,54 +2,22 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { freePort } from "#test/support/free-port.ts";
-import { openStage, type Stage } from "#test/support/pages/stage.ts";
+import { openStage } from "#test/support/pages/stage.ts";
 import { projectWith, release, typeIn } from "#test/support/project.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
+import { assertMainJob, fileApp, ON_DEMAND, openApp, openFileStage } from "./support/file-app.ts";
 import { keepRunning, visit } from "./support/running.ts";
+import { projectWithTools } from "./support/tools.ts";
 
-/* A project for each tool, with no setting for Rivulet. Its page fetches from a peer, and sends a file to another page. */
-
-const FILE_BYTES = 300_000;
-
-const STATIC = 'import { Rivulet } from "@rivulet/sdk"; import { receive, share } from "@rivulet/sdk/share";';
-/** As docs/apps.md advises. Vite warns of large chunks otherwise. */
-const ON_DEMAND =
-  'import { Rivulet } from "@rivulet/sdk/lazy"; const [receive, share] = ["receive", "share"].map((name) => async (...args) => (await import("@rivulet/sdk/share"))[name](...args));';
-
-const app = ({ signalUrl, origin }: Stage, imports: string) => `
-  ${imports}
-  const signal = "${signalUrl}";
-  export const create = () => new Rivulet({ signal, manifest: "${origin.url}/rivulet.json", patienceMs: 60000 });
-  export const offer = (rivulet) => {
-    window.app = {
-      rivulet,
-      async get() {
-        const bytes = await (await rivulet.fetch("${origin.url}/assets/a.bin")).arrayBuffer();
-        return [...new Uint8Array(await crypto.subtle.digest("SHA-256", bytes))];
-      },
-      send: async (text) => (await share([new File([text], "note.txt")], { signal })).link,
-      async take(link) {
-        const received = await receive(link, { signal });
-        await received.done;
-        return (await received.file(0)).text();
-      },
-    };
-  };`;
+/* A project for each tool, with no setting for Rivulet. next.test.ts has Next.js. */
 
 const MAIN = 'import { create, offer } from "./app.js"; offer(create());';
 const html = (attributes: string) => `<!doctype html><script ${attributes}></script>`;
 
-async function setUp(
-  context: TestContext,
-  packages: readonly string[],
-  files: Record<string, string>,
-  imports = STATIC,
-) {
-  const stage = await openStage({ sizes: { "a.bin": FILE_BYTES } });
-  context.after(() => stage.close());
-  const { sdk } = await release();
-  const folder = await projectWith(context, [sdk, ...packages], {
-    "app.js": app(stage, imports),
+async function setUp(context: TestContext, files: Record<string, string>, imports?: string) {
+  const stage = await openFileStage(context);
+  const folder = await projectWithTools(context, {
+    "app.js": fileApp(stage, imports),
     "main.js": MAIN,
     ...files,
   });
@@ -62,79 +30,35 @@ async function serveBuilt(context: TestContext, folder: string, headers = {}): P
   return `${site.url}/index.html`;
 }
 
-async function openApp(context: TestContext, url: string) {
-  const visitor = await visit(context, url);
-  await visitor.page.waitForFunction("window.app");
-  return visitor;
-}
-
-async function assertMainJob(context: TestContext, stage: Stage, url: string): Promise<void> {
-  const first = await openApp(context, url);
-  await first.page.evaluate("app.get()");
-  // So slow that the peer has its say.
-  stage.origin.pace.bytesPerSecond = FILE_BYTES / 10;
-  const second = await openApp(context, url);
-  const hash = Buffer.from((await second.page.evaluate("app.get()")) as number[]);
-  assert.equal(hash.toString("hex"), stage.hashes.get("a.bin"));
-  assert.equal(await second.page.evaluate("app.rivulet.stats.peerBytes > 0"), true);
-  const link = await first.page.evaluate('app.send("Grüße")');
-  assert.equal(await second.page.evaluate(`app.take("${link}")`), "Grüße");
-  assert.deepEqual([...first.complaints(), ...second.complaints()], []);
-  context.diagnostic(`worker: ${second.page.workers().map((worker) => worker.url())}`);
-}
-
 const VITE = { "index.html": html('type="module" src="/main.js"') };
 const MODULE = { "dist/index.html": html('type="module" src="/main.js"') };
 const CLASSIC = { "dist/index.html": html('src="/main.js"') };
 const WEBPACK = "webpack ./main.js --mode production --no-performance-hints";
 const ESBUILD = "esbuild main.js --bundle --outdir=dist";
 
-for (const [command, packages, files, imports] of [
-  ["vite build", ["vite@8"], VITE, ON_DEMAND],
-  [WEBPACK, ["webpack@5", "webpack-cli@7"], CLASSIC],
-  ["rollup main.js -p node-resolve -o dist/main.js", ["rollup@4", "@rollup/plugin-node-resolve"], MODULE],
-  [`${ESBUILD} --format=esm`, ["esbuild"], MODULE],
-  [ESBUILD, ["esbuild"], CLASSIC],
+for (const [command, files, imports] of [
+  ["vite build", VITE, ON_DEMAND],
+  [WEBPACK, CLASSIC],
+  ["rollup main.js -p node-resolve -o dist/main.js", MODULE],
+  [ESBUILD, CLASSIC],
 ] as const)
   test(`what \`${command}\` makes fetches from peers and shares files`, async (t) => {
-    const { stage, folder } = await setUp(t, packages, files, imports);
+    const { stage, folder } = await setUp(t, files, imports);
     assert.doesNotMatch(await typeIn(folder, `npx ${command}`), /warning|\(!\)/i);
     await assertMainJob(t, stage, await serveBuilt(t, folder));
   });
 
 for (const vite of ["vite@7", "vite@8"])
   test(`a page of the development server of ${vite} fetches from peers and shares files`, async (t) => {
-    const { stage, folder } = await setUp(t, [vite], VITE);
+    const stage = await openFileStage(t);
+    const files = { ...VITE, "app.js": fileApp(stage), "main.js": MAIN };
+    const folder = await (vite === "vite@8"
+      ? projectWithTools(t, files)
+      : projectWith(t, [(await release()).sdk, vite], files));
     const port = await freePort();
     await keepRunning(t, folder, `npx vite --port ${port}`, /Local:/);
     await assertMainJob(t, stage, `http://localhost:${port}/`);
   });
-
-const NEXT = {
-  "app/layout.js":
-    "export default function Layout({ children }) { return <html><body>{children}</body></html>; }",
-  "app/page.js": `"use client";
-    import { useEffect } from "react";
-    import { create, offer } from "../app.js";
-    if (typeof window === "undefined") create();
-    export default function Page() {
-      useEffect(() => {
-        const rivulet = create();
-        offer(rivulet);
-        return () => void rivulet.destroy();
-      }, []);
-      return <p>Rendered</p>;
-    }`,
-};
-
-test("a page that Next.js renders on the server fetches from peers and shares files", async (t) => {
-  const { stage, folder } = await setUp(t, ["next@16", "react@19", "react-dom@19"], NEXT);
-  assert.doesNotMatch(await typeIn(folder, "npx next build"), /\[rivulet\]|warning/i);
-  assert.equal(stage.origin.log.requests("/rivulet.json").length, 0);
-  const port = await freePort();
-  await keepRunning(t, folder, `npx next start -H 127.0.0.1 -p ${port}`, /Ready/);
-  await assertMainJob(t, stage, `http://127.0.0.1:${port}/`);
-});
 
 test("React's double mount leaves one instance, which alone asks for the manifest", async (t) => {
   const main = `import { createElement as h, StrictMode, useEffect } from "react";
@@ -148,7 +72,7 @@ test("React's double mount leaves one instance, which alone asks for the manifes
       return () => void rivulet.destroy();
     }, []);
     createRoot(document.body).render(h(StrictMode, null, h(App)));`;
-  const { stage, folder } = await setUp(t, ["esbuild", "react@19", "react-dom@19"], {
+  const { stage, folder } = await setUp(t, {
     ...MODULE,
     "main.js": main,
   });
@@ -161,8 +85,8 @@ test("React's double mount leaves one instance, which alone asks for the manifes
 });
 
 test("where a CSP forbids the worker's copy, the error names the line that helps", async (t) => {
-  const { stage, folder } = await setUp(t, ["esbuild"], MODULE);
-  await typeIn(folder, `npx ${ESBUILD} --format=esm`);
+  const { stage, folder } = await setUp(t, MODULE);
+  assert.doesNotMatch(await typeIn(folder, `npx ${ESBUILD} --format=esm`), /warning/i);
   const sender = await openApp(t, await serveBuilt(t, folder));
   const link = await sender.page.evaluate('app.send("text")');
   const strict = await serveBuilt(t, folder, { "content-security-policy": "worker-src 'self'" });
@@ -176,7 +100,7 @@ test("rivulet.js finds its engine when webpack has bundled it", async (t) => {
   const stage = await openStage({ sizes: { "a.bin": 1 } });
   t.after(() => stage.close());
   const { url } = stage.origin;
-  const folder = await projectWith(t, [(await release()).sdk, "webpack@5", "webpack-cli@7"], {
+  const folder = await projectWithTools(t, {
     "main.js": 'import "@rivulet/sdk/rivulet.js";',
     "dist/index.html": html(
       `src="/main.js" data-signal="${stage.signalUrl}" data-manifest="${url}/rivulet.json" data-engine="${url}/sdk/rivulet-engine.js"`,

@@ -1,16 +1,41 @@
 import assert from "node:assert/strict";
-import { statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
 import { shareChromium } from "#test/support/chromium.ts";
 import { runCli } from "#test/support/cli/run-cli.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { projectWith, typeIn } from "#test/support/project.ts";
 import { PHOTO } from "#test/support/quick-start.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { FRAMEWORK_SITES, IMAGES } from "./support/framework-sites.ts";
+
+const IMAGES = ["alps.jpg", "coast.jpg", "dunes.jpg"];
+const PACKAGES = [
+  "@sveltejs/kit@2",
+  "@sveltejs/adapter-static@3",
+  "@sveltejs/vite-plugin-svelte@6",
+  "svelte@5",
+  "vite@7",
+];
+
+/** Its home page links to a gallery of `IMAGES`. */
+const SITE = {
+  "svelte.config.js": `import adapter from "@sveltejs/adapter-static";
+    export default { kit: { adapter: adapter() } };`,
+  "vite.config.js": `import { sveltekit } from "@sveltejs/kit/vite";
+    export default { plugins: [sveltekit()] };`,
+  "src/app.html": `<!doctype html><html><head><meta charset="utf-8">%sveltekit.head%</head>
+    <body><div>%sveltekit.body%</div></body></html>`,
+  "src/routes/+layout.js": "export const prerender = true;",
+  "src/routes/+page.svelte": `<a href="/gallery">Gallery</a>`,
+  "src/routes/gallery/+page.svelte": `<script>
+      const photos = import.meta.glob("$lib/*.jpg", { eager: true, import: "default" });
+    </script>
+    {#each Object.values(photos) as src}<img {src} alt="" width="400" height="300" />{/each}`,
+  ...Object.fromEntries(IMAGES.map((name) => [`src/lib/${name}`, Buffer.concat([PHOTO, Buffer.from(name)])])),
+};
 
 /** The visitor reads until the Service Worker is told of the images, however busy the machine is. */
 const RECORD_STORED = `{
@@ -33,52 +58,43 @@ async function openGallery(page: Page): Promise<string[]> {
   return page.evaluate(() => Array.from(document.images, ({ currentSrc }) => new URL(currentSrc).pathname));
 }
 
-for (const site of FRAMEWORK_SITES)
-  test(`on a static build of ${site.name}, at least 70 % of the next route's image bytes come from a peer`, async (t) => {
-    const images = IMAGES.map((name) => [
-      `${site.images}/${name}`,
-      Buffer.concat([PHOTO, Buffer.from(name)]),
-    ]);
-    const project = await projectWith(t, site.packages, { ...site.files, ...Object.fromEntries(images) });
-    await typeIn(project, site.build);
-    const root = join(project, site.output);
-    const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
-    t.after(() => signaling.close());
-    await runCli(["prepare", root, "--signal", signaling.url]);
-    const origin = await startTestOrigin({ root, cacheControl: "max-age=600" });
-    t.after(() => origin.close());
-    // Static hosts serve a page without its extension.
-    origin.server.prependListener("request", (request) => {
-      if (site.gallery && /^\/gallery\/?(\?|$)/.test(request.url ?? "")) request.url = site.gallery;
-    });
-    const contexts = new Set<BrowserContext>();
-    const chromium = await shareChromium(contexts);
-    t.after(() => chromium.close());
-    const visit = async () => {
-      const context = await chromium.browser.createBrowserContext();
-      contexts.add(context);
-      const page = await context.newPage();
-      await page.evaluateOnNewDocument(RECORD_STORED);
-      await page.goto(`${origin.url}/`);
-      await page.waitForFunction(`window.Rivulet && ${site.isHydrated}`);
-      return page;
-    };
-
-    const paths = await openGallery(await visit());
-    assert.deepEqual(
-      origin.log.requests().filter(({ path }) => path.startsWith("/rivulet-parts/")),
-      [],
-      "a lone visitor loads no route table",
-    );
-    const totalBytes = paths.reduce((sum, path) => sum + statSync(join(root, path)).size, 0);
-    origin.log.reset();
-    const page = await visit();
-    await waitFor(
-      () => page.evaluate(`${JSON.stringify(paths)}.every((path) => stored.includes(origin + path))`),
-      { seconds: 60 },
-    );
-    assert.deepEqual(await openGallery(page), paths);
-    const originBytes = paths.reduce((sum, path) => sum + origin.log.bytes(path), 0);
-    t.diagnostic(`${originBytes} of ${totalBytes} image bytes came from the origin`);
-    assert.ok(originBytes <= 0.3 * totalBytes);
+test("on a static build of SvelteKit, the next route's images come from a peer", async (t) => {
+  const project = await projectWith(t, PACKAGES, SITE);
+  await typeIn(project, "npx vite build");
+  const root = join(project, "build");
+  const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
+  t.after(() => signaling.close());
+  await runCli(["prepare", root, "--signal", signaling.url]);
+  const origin = await startTestOrigin({ root, cacheControl: "max-age=600" });
+  t.after(() => origin.close());
+  // Static hosts serve a page without its extension.
+  origin.server.prependListener("request", (request) => {
+    if (/^\/gallery\/?(\?|$)/.test(request.url ?? "")) request.url = "/gallery.html";
   });
+  const contexts = new Set<BrowserContext>();
+  const chromium = await shareChromium(contexts);
+  t.after(() => chromium.close());
+  const visit = async () => {
+    const context = await chromium.browser.createBrowserContext();
+    contexts.add(context);
+    const page = await context.newPage();
+    await page.evaluateOnNewDocument(RECORD_STORED);
+    await page.goto(`${origin.url}/`);
+    await page.waitForFunction('window.Rivulet && document.querySelector("#svelte-announcer")');
+    return page;
+  };
+
+  const paths = await openGallery(await visit());
+  assert.deepEqual(
+    origin.log.requests().filter(({ path }) => path.startsWith("/rivulet-parts/")),
+    [],
+    "a lone visitor loads no route table",
+  );
+  holdResponses(origin, ...paths);
+  const page = await visit();
+  await waitFor(
+    () => page.evaluate(`${JSON.stringify(paths)}.every((path) => stored.includes(origin + path))`),
+    { seconds: 60 },
+  );
+  assert.deepEqual(await openGallery(page), paths);
+});

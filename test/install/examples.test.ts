@@ -1,69 +1,77 @@
 import assert from "node:assert/strict";
-import { readFileSync, symlinkSync } from "node:fs";
+import { cpSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { typeIn } from "#test/support/project.ts";
 import { root } from "../../scripts/root.mjs";
+import { openHoldingProxy } from "./support/holding-proxy.ts";
 import { keepRunning, visit } from "./support/running.ts";
+import { watchTwice } from "./support/two-viewers.ts";
 
 const FILES = (await typeIn(root, "git ls-files --cached --others --exclude-standard examples"))
   .trim()
   .split("\n");
 const textOf = (file: string) => readFileSync(join(root, file), "utf8");
 
-/** The examples as a clone has them, but with free ports. */
+const CLIP = "demo/public/media/clip";
+
+/** The examples as a clone has them, but with free ports, behind a proxy, and with one rendition of the clip. */
 async function copyExamples(context: TestContext) {
-  const [site, signal] = (await Promise.all([freePort(), freePort()])).map(String) as [string, string];
+  const [site, origin, signal] = [await freePort(), await freePort(), await freePort()];
   const copy = (file: string) =>
     file.endsWith(".jpg")
       ? readFileSync(join(root, file))
-      : textOf(file).replace(/8080|8787/g, (port) => (port === "8080" ? site : signal));
+      : textOf(file)
+          .replace(/(?<=(-p|--port) )8080/, `${origin}`)
+          .replace(/\b(8080|8787)\b/g, (port) => `${port === "8080" ? site : signal}`)
+          // However busy the machine is, the image waits for its peer.
+          .replace('data-patience-ms="3000"', 'data-patience-ms="60000"');
   const clone = plant(context, Object.fromEntries(FILES.map((file) => [file, copy(file)])));
-  for (const name of ["packages", "scripts", "demo"]) symlinkSync(join(root, name), join(clone, name));
+  for (const name of ["packages", "scripts"]) symlinkSync(join(root, name), join(clone, name));
+  cpSync(join(root, CLIP, "240p"), join(clone, CLIP), { recursive: true });
   return {
     url: `http://localhost:${site}/`,
+    proxy: await openHoldingProxy(context, site, origin),
     start: (name: string, ready = [/http:\/\/localhost/, /ws:\/\//]) =>
       keepRunning(context, join(clone, "examples", name), "npm start", ...ready),
   };
 }
 
-async function watch(context: TestContext, url: string) {
-  const { page, complaints } = await visit(context, url);
-  await page.waitForFunction(
-    "document.images[0]?.naturalWidth > 0 || document.querySelector('video')?.currentTime > 1",
-  );
-  assert.deepEqual(complaints(), []);
-  return page;
-}
+const SAYS_THAT_PEERS_GAVE = "/[1-9]\\d* % came from/.test(document.body.innerText)";
 
-/** On a busy machine a visitor may rightly prefer the origin, which is next door. The next one then tries. */
-async function assertPeersDeliver(context: TestContext, url: string): Promise<void> {
-  for (let visitor = 1; visitor <= 5; visitor++) {
-    const page = await watch(context, url);
-    const shown = page.waitForFunction("/[1-9]\\d* % came from/.test(document.body.innerText)", {
-      timeout: 10_000,
-    });
-    if (await shown.catch(() => false)) return context.diagnostic(`visitor ${visitor} got bytes from a peer`);
-    await page.close();
-  }
-  assert.fail("None of five visitors got a byte from a peer.");
-}
-
-for (const name of ["plain", "hls", "react", "vue"])
-  test(`the example ${name} starts with npm start, and one visitor gives to another`, async (t) => {
-    const { url, start } = await copyExamples(t);
+for (const name of ["hls", "react", "vue"])
+  test(`the example ${name} starts with npm start, and one viewer gives to another`, async (t) => {
+    const { url, proxy, start } = await copyExamples(t);
     await start(name);
-    await watch(t, url);
-    await assertPeersDeliver(t, url);
+    const { page } = await watchTwice(t, url, proxy);
+    await page.waitForFunction(SAYS_THAT_PEERS_GAVE);
   });
 
-test("the example bot gives a site's files to a visitor who is alone", async (t) => {
-  const { url, start } = await copyExamples(t);
+test("the example plain starts with npm start", async (t) => {
+  const { url, proxy, start } = await copyExamples(t);
   await start("plain");
-  await start("bot", [/Offering 1 file/]);
-  await assertPeersDeliver(t, url);
+  const seeImage = async (context: TestContext) => {
+    const { page, complaints } = await visit(context, url);
+    await page.waitForFunction("document.images[0]?.naturalWidth > 0");
+    assert.deepEqual(complaints(), []);
+    return page;
+  };
+  const assertPeerGives = async (context: TestContext) => {
+    context.after(proxy.hold(/alps\.jpg/));
+    await (await seeImage(context)).waitForFunction(SAYS_THAT_PEERS_GAVE);
+  };
+
+  await t.test("and one visitor gives to another", async (step) => {
+    await seeImage(step);
+    await assertPeerGives(step);
+  });
+
+  await t.test("and the example bot gives its files to a visitor who is alone", async (step) => {
+    await start("bot", [/Offering 1 file/]);
+    await assertPeerGives(step);
+  });
 });
 
 /** The server's example sets up four containers. */

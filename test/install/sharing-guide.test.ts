@@ -5,9 +5,10 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { read } from "#test/docs/pages.ts";
 import { freePort } from "#test/support/free-port.ts";
-import { projectWith, release, typeIn } from "#test/support/project.ts";
+import { typeIn } from "#test/support/project.ts";
 import { chooseFiles, createLink, receiveInFirefox } from "#test/support/share/element-page.ts";
 import { keepRunning, visit } from "./support/running.ts";
+import { projectWithTools } from "./support/tools.ts";
 
 test("docs/sharing.md works as printed: from Chromium to Firefox, and to a terminal", async (t) => {
   const [site, server] = await Promise.all([freePort(), freePort()]);
@@ -16,9 +17,8 @@ test("docs/sharing.md works as printed: from Chromium to Firefox, and to a termi
     page.matchAll(/```(?:sh|html)\n(.*?)\n```/gs),
     ([, code]) => code,
   );
-  const { sdk, signaling } = await release();
-  const bytes = randomBytes(3_000_000);
-  const folder = await projectWith(t, [sdk, signaling], { "holiday.bin": bytes });
+  const bytes = randomBytes(300_000);
+  const folder = await projectWithTools(t, { "holiday.bin": bytes });
   await typeIn(folder, copy);
   writeFileSync(join(folder, "public/index.html"), html);
   for (const line of servers.split("\n")) await keepRunning(t, folder, line, /Hit CTRL-C|ws:\/\/127/);

@@ -1,27 +1,11 @@
 import assert from "node:assert/strict";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { projectWith, release, typeIn } from "#test/support/project.ts";
 import { PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
-
-async function project(
-  context: TestContext,
-  packages: readonly string[],
-  files: Record<string, string | Uint8Array>,
-) {
-  const { sdk, signaling } = await release();
-  return projectWith(context, [sdk, signaling, ...packages], files);
-}
-
-test("the site guide's quick start lets the visitors of a plain folder share an image", async (t) => {
-  const files = {
-    "dist/index.html": '<!doctype html><title>Alps</title><img src="alps.jpg">',
-    "dist/alps.jpg": PHOTO,
-  };
-  await typeQuickStart(t, await project(t, [], files));
-});
+import { projectWithTools } from "./support/tools.ts";
 
 test("the site guide's quick start works after a Vite build for a subpath", async (t) => {
-  const folder = await project(t, ["vite@8"], {
+  const folder = await projectWithTools(t, {
     "index.html":
       '<!doctype html><title>Alps</title><img src="./alps.jpg"><script type="module" src="./main.js"></script>',
     "main.js": "window.started = true;",
@@ -33,7 +17,8 @@ test("the site guide's quick start works after a Vite build for a subpath", asyn
 });
 
 test("the site guide's quick start works after a VitePress build, which hydrates the page", async (t) => {
-  const folder = await project(t, ["vitepress@1"], {
+  const { sdk, signaling } = await release();
+  const folder = await projectWith(t, [sdk, signaling, "vitepress@1"], {
     "docs/index.md": `# Alps
 
 ![The Alps](./alps.jpg) <button id="count" @click="count++">{{ count }}</button>

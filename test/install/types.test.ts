@@ -9,13 +9,13 @@ import { INSTALL, projectWith, release, typeIn } from "#test/support/project.ts"
  * type says what it means, rather than `any`.
  */
 
-/** `hls`: a version of hls.js whose own types that compiler can read. */
+/**
+ * The oldest and the newest. package-lint.test.ts checks every entry point in every resolution.
+ * `hls`: a version of hls.js whose own types that compiler can read.
+ */
 const COMPILERS = [
-  { version: "4.9", resolutions: ["node", "node16"], hls: "1.5" },
-  { version: "5.0", resolutions: ["bundler"], hls: "1.5" },
-  { version: "5", resolutions: ["node10", "nodenext"], hls: "1" },
-  { version: "6", resolutions: ["nodenext", "bundler"], hls: "1" },
-  { version: "latest", resolutions: ["node16", "nodenext", "bundler"], hls: "1" },
+  { version: "4.9", resolutions: ["node"], hls: "1.5" },
+  { version: "latest", resolutions: ["node16", "bundler"], hls: "1" },
 ];
 
 const PROGRAMS = {

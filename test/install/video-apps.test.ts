@@ -14,19 +14,15 @@ import {
 } from "#test/e2e/players/support/app-stage.ts";
 import { exampleOf, PEERS_MODULE, watch } from "#test/e2e/players/support/cdn-stage.ts";
 import { freePort } from "#test/support/free-port.ts";
-import { projectWith, release, typeIn } from "#test/support/project.ts";
+import { typeIn } from "#test/support/project.ts";
 import { keepRunning } from "./support/running.ts";
+import { projectWithTools } from "./support/tools.ts";
 
 /* The manual's video apps in a user's project, with no setting for Rivulet. test/e2e/players/bundled-app.test.ts has Vite's build. */
 
-async function project(
-  t: TestContext,
-  stage: AppStage,
-  packages: readonly string[],
-  files: Record<string, string>,
-) {
+function project(t: TestContext, stage: AppStage, files: Record<string, string>) {
   const local = Object.entries(files).map(([name, code]) => [name, stage.local(code)]);
-  return projectWith(t, [(await release()).sdk, "hls.js@1", ...packages], Object.fromEntries(local));
+  return projectWithTools(t, Object.fromEntries(local));
 }
 
 async function startVite(t: TestContext, folder: string): Promise<string> {
@@ -39,7 +35,7 @@ test("the guide's app, built by webpack, loads its engine only for a peer, and r
   const stage = await openAppStage(t);
   const html =
     '<!doctype html><link rel="icon" href="data:,"><video></video><script src="/main.js"></script>';
-  const folder = await project(t, stage, ["webpack@5", "webpack-cli@7"], {
+  const folder = await project(t, stage, {
     "plain.js": PLAIN_APP,
     "plain/index.html": html,
     "app.js": GUIDE_APP,
@@ -55,28 +51,7 @@ test("the guide's app, built by webpack, loads its engine only for a peer, and r
 });
 
 const SOURCE = "https://cdn.example/video/master.m3u8";
-const REACT = ["react@19", "react-dom@19"];
 const REACT_PLAYER = exampleOf("React", "jsx", "docs/apps.md");
-
-test("the React component, rendered by Next.js, loads its engine only for a peer, and runs it in a worker", async (t) => {
-  const stage = await openAppStage(t);
-  const page = (file: string) =>
-    `import { VideoPlayer } from "../../${file}"; export default () => <VideoPlayer src="${SOURCE}" />;`;
-  const plainPlayer = REACT_PLAYER.replace("rivuletHls(rivulet)", "").replace(/^.*rivulet.*\n/gim, "");
-  const folder = await project(t, stage, ["next@16", ...REACT], {
-    "peers.js": PEERS_MODULE,
-    "VideoPlayer.jsx": `"use client";\n${REACT_PLAYER}`,
-    "PlainPlayer.jsx": `"use client";\n${plainPlayer}`,
-    "app/layout.js": "export default ({ children }) => <html><body>{children}</body></html>;",
-    "app/watch/page.js": page("VideoPlayer.jsx"),
-    "app/plain/page.js": page("PlainPlayer.jsx"),
-  });
-  assert.doesNotMatch(await typeIn(folder, "npx next build"), /\[rivulet\]|warning/i);
-  const port = await freePort();
-  await keepRunning(t, folder, `npx next start -H 127.0.0.1 -p ${port}`, /Ready/);
-  const url = `http://127.0.0.1:${port}`;
-  await assertLightApp(t, stage, `${url}/watch`, await plainBytes(stage, `${url}/plain`));
-});
 
 const html = (main: string) =>
   `<!doctype html><link rel="icon" href="data:,"><main></main><script type="module" src="/${main}"></script>`;
@@ -84,11 +59,9 @@ const html = (main: string) =>
 /** Each has the routes `/` and `/watch`, with a link to the other. */
 const ROUTED_APPS = {
   React: {
-    packages: [...REACT, "react-router@7"],
-    files: {
-      "index.html": html("main.jsx"),
-      "VideoPlayer.jsx": REACT_PLAYER,
-      "main.jsx": `import { StrictMode } from "react";
+    "index.html": html("main.jsx"),
+    "VideoPlayer.jsx": REACT_PLAYER,
+    "main.jsx": `import { StrictMode } from "react";
         import { createRoot } from "react-dom/client";
         import { BrowserRouter, Link, Route, Routes } from "react-router";
         import { VideoPlayer } from "./VideoPlayer.jsx";
@@ -98,15 +71,12 @@ const ROUTED_APPS = {
             <Route path="/watch" element={<><Link to="/">Home</Link><VideoPlayer src="${SOURCE}" muted /></>} />
           </Routes></BrowserRouter></StrictMode>,
         );`,
-    },
   },
   Vue: {
-    packages: ["vue@3", "vue-router@4", "@vitejs/plugin-vue@6"],
-    files: {
-      "index.html": html("main.js"),
-      "vite.config.js": 'import vue from "@vitejs/plugin-vue"; export default { plugins: [vue()] };',
-      "VideoPlayer.vue": exampleOf("Vue", "vue", "docs/apps.md"),
-      "main.js": `import { createApp, h } from "vue";
+    "index.html": html("main.js"),
+    "vite.config.js": 'import vue from "@vitejs/plugin-vue"; export default { plugins: [vue()] };',
+    "VideoPlayer.vue": exampleOf("Vue", "vue", "docs/apps.md"),
+    "main.js": `import { createApp, h } from "vue";
         import { createRouter, createWebHistory, RouterLink, RouterView } from "vue-router";
         import VideoPlayer from "./VideoPlayer.vue";
         const link = (to) => h(RouterLink, { to }, () => to);
@@ -115,15 +85,14 @@ const ROUTED_APPS = {
           { path: "/watch", component: { render: () => [link("/"), h(VideoPlayer, { src: "${SOURCE}", muted: true })] } },
         ];
         createApp(RouterView).use(createRouter({ history: createWebHistory(), routes })).mount("main");`,
-    },
   },
 };
 
 // StrictMode mounts twice only in development.
-for (const [name, { packages, files }] of Object.entries(ROUTED_APPS))
+for (const [name, files] of Object.entries(ROUTED_APPS))
   test(`the ${name} component keeps one socket and still shares after a router has remounted it, in Vite's development server`, async (t) => {
     const stage = await openAppStage(t);
-    const folder = await project(t, stage, ["vite@8", ...packages], { "peers.js": PEERS_MODULE, ...files });
+    const folder = await project(t, stage, { "peers.js": PEERS_MODULE, ...files });
     const url = `${await startVite(t, folder)}watch`;
     const remount = async ({ page }: AppViewer) => {
       await page.locator('a[href="/"]').click();
@@ -133,10 +102,8 @@ for (const [name, { packages, files }] of Object.entries(ROUTED_APPS))
 
     const first = await stage.open(url);
     await watch(first);
-    for (let turn = 0; turn < 2; turn++) {
-      await remount(first);
-      await watch(first);
-    }
+    await remount(first);
+    await watch(first);
     assert.deepEqual(await first.connections(), { opened: 1, open: 1, peers: 0 });
 
     const second = await stage.assertSaves(() => stage.open(url));

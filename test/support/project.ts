@@ -1,12 +1,12 @@
 import { execFile } from "node:child_process";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { VERSION } from "#sdk/base/version.ts";
 import { root } from "../../scripts/root.mjs";
 import { plant } from "./cli/run-cli.ts";
+import { madeOnce } from "./made-once.ts";
 
 /** The environment of a user's shell: without what `npm test` and `node --test` tell their children. */
 export const USER_ENV: NodeJS.ProcessEnv = {
@@ -37,17 +37,15 @@ export interface Release {
   readonly printed: string;
 }
 
-let made: Promise<Release> | undefined;
-
-/** What `npm run release` makes, once for a process. */
-export function release(): Promise<Release> {
-  made ??= (async () => {
-    const folder = mkdtempSync(join(tmpdir(), "rivulet-release-"));
-    const printed = await typeIn(root, `npm run --silent release -- ${folder}`);
-    const tarball = (name: string) => join(folder, `rivulet-${name}-${VERSION}.tgz`);
-    return { folder, printed, sdk: tarball("sdk"), signaling: tarball("signaling") };
-  })();
-  return made;
+/** What `npm run release` makes, once for a run. */
+export async function release(): Promise<Release> {
+  const top = await madeOnce("release", (at) =>
+    typeIn(root, `npm run --silent release -- ${at}/release > ${at}/printed`),
+  );
+  const folder = join(top, "release");
+  const tarball = (name: string) => join(folder, `rivulet-${name}-${VERSION}.tgz`);
+  const printed = readFileSync(join(top, "printed"), "utf8");
+  return { folder, printed, sdk: tarball("sdk"), signaling: tarball("signaling") };
 }
 
 export const INSTALL = "npm install --prefer-offline --no-audit --no-fund";

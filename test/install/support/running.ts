@@ -32,15 +32,20 @@ export async function keepRunning(
   await waitFor(look, { until, seconds: 300, otherwise: `\`${line}\` is not ready` });
 }
 
-/** A new visitor, who stays until the test ends. `complaints`: Rivulet's console lines, uncaught errors and Vue's mismatches. */
-export async function visit(context: TestContext, url: string) {
+/**
+ * A new visitor, who stays until the test ends. `script` runs before the page's own.
+ * `complaints`: Rivulet's console lines, uncaught errors and Vue's mismatches.
+ */
+export async function visit(context: TestContext, url: string, script?: string) {
   const own: BrowserContext[] = [];
   const chromium = await shareChromium(own);
   context.after(() => chromium.close());
   const visitor = await chromium.browser.createBrowserContext();
   own.push(visitor);
   const { page, consoleLines } = await watchedPage(visitor);
-  await page.goto(url, { timeout: 120_000 });
+  page.setDefaultTimeout(120_000);
+  if (script) await page.evaluateOnNewDocument(script);
+  await page.goto(url);
   return {
     page,
     complaints: () => consoleLines.filter((line) => /^(\[rivulet\]|\w*Error|Hydration)/.test(line)),

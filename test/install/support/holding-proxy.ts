@@ -1,0 +1,37 @@
+import { once } from "node:events";
+import { createServer, request } from "node:http";
+import type { TestContext } from "node:test";
+import { deferred } from "#sdk/platform/timers.ts";
+
+export interface HoldingProxy {
+  /** A GET of these paths is passed on only after the returned function is called. The manifest service needs its HEAD. */
+  hold(paths: RegExp): () => void;
+}
+
+/** Stands before the web server on `originPort` until the test ends. */
+export async function openHoldingProxy(
+  context: TestContext,
+  port: number,
+  originPort: number,
+): Promise<HoldingProxy> {
+  const holds = new Map<RegExp, Promise<unknown>>();
+  const proxy = createServer(async (incoming, outgoing) => {
+    const { method, url: path = "", headers } = incoming;
+    for (const [paths, released] of holds) if (method === "GET" && paths.test(path)) await released;
+    const forwarded = request({ host: "localhost", port: originPort, method, path, headers }, (response) => {
+      outgoing.writeHead(response.statusCode ?? 502, response.headers);
+      response.pipe(outgoing);
+    });
+    forwarded.on("error", () => outgoing.destroy()).end();
+    outgoing.on("close", () => forwarded.destroy());
+  });
+  await once(proxy.listen(port, "127.0.0.1"), "listening");
+  context.after(() => proxy.close().closeAllConnections());
+  return {
+    hold(paths) {
+      const { promise, resolve } = deferred();
+      holds.set(paths, promise);
+      return resolve;
+    },
+  };
+}
