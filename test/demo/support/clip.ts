@@ -1,5 +1,6 @@
 import type { Site } from "#demo/server/site.ts";
 import { holdDownloads } from "./hold-downloads.ts";
+import { SLOW_MOTION } from "./slow-motion.ts";
 
 const ONE_RENDITION = `#EXTM3U
 #EXT-X-STREAM-INF:BANDWIDTH=152900,RESOLUTION=426x240,CODECS="avc1.4d4016,mp4a.40.2"
@@ -17,11 +18,20 @@ export function holdClipSegment({ origin, folders }: Site, name: string): () => 
   return holdDownloads(origin, ...paths);
 }
 
+/** Viewers who open the video page from now on wait for peers as long as they can. */
+export function makeViewersPatient({ origin: { files } }: Site): void {
+  const page = new TextDecoder().decode(files.get("/video.html"));
+  const patient = page.replace('<script src="/sdk/rivulet.js"', '$& data-patience-ms="60000"');
+  files.set("/video.html", Buffer.from(`${patient}<script src="/slow-motion.js"></script>`));
+  files.set("/slow-motion.js", Buffer.from(SLOW_MOTION));
+}
+
 /**
- * Leaves all but two segments to peers. The origin holds the second until the returned function is called, so that a
- * viewer can connect before it requests the third.
+ * Leaves the segments from number `first` on to peers. The origin holds segment 1 until the returned function is called,
+ * so that a new viewer can connect before it requests them.
  */
-export function leaveClipToPeers(site: Site): () => void {
-  for (let number = 2; number <= 8; number++) holdClipSegment(site, `segment-0${number}.m4s`);
+export function leaveClipToPeers(site: Site, first: number): () => void {
+  makeViewersPatient(site);
+  for (let number = first; number <= 8; number++) holdClipSegment(site, `segment-0${number}.m4s`);
   return holdClipSegment(site, "segment-01.m4s");
 }

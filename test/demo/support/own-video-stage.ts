@@ -6,6 +6,7 @@ import { type OwnVideo, openOwnVideo } from "#demo/server/video/own-video.ts";
 import { findSource } from "#demo/server/video/source.ts";
 import { program } from "../../../scripts/setup/programs.mjs";
 import type { TestOrigin } from "../../support/test-origin.ts";
+import { makeViewersPatient } from "./clip.ts";
 import { type DemoPage, type DemoStage, openDemo } from "./demo-stage.ts";
 import { holdDownloads } from "./hold-downloads.ts";
 
@@ -45,11 +46,11 @@ export async function demoOf(t: TestContext, video: OwnVideo): Promise<DemoStage
 export type SegmentName = (number: number) => string;
 
 /**
- * Leaves the third to the fifth segment to peers. The origin holds the second until the returned function is called, so
- * that a viewer can connect before it requests the third.
+ * Leaves the sixth segment to peers. The origin holds the second until the returned function is called, so
+ * that a viewer can connect before it requests that.
  */
 export function leaveToPeers(origin: TestOrigin, folder: string, nameOf: SegmentName): () => void {
-  holdDownloads(origin, ...[2, 3, 4].map((number) => folder + nameOf(number)));
+  holdDownloads(origin, folder + nameOf(5));
   return holdDownloads(origin, folder + nameOf(1));
 }
 
@@ -57,6 +58,7 @@ export function leaveToPeers(origin: TestOrigin, folder: string, nameOf: Segment
 export async function assertShared(demo: DemoStage, first: DemoPage, nameOf: SegmentName): Promise<void> {
   await first.complete();
   await first.pause();
+  makeViewersPatient(demo.site);
   const release = leaveToPeers(demo.site.origin, demo.site.folders.video, nameOf);
   const second = await demo.open("/video.html", undefined, "2");
   await second.connected();

@@ -19,6 +19,7 @@ import {
   openVideo,
   type SegmentName,
 } from "../../demo/support/own-video-stage.ts";
+import { SLOW_MOTION } from "../../demo/support/slow-motion.ts";
 import { smallGallery } from "../../demo/support/small-site.ts";
 import { keepRunning, visit } from "../../install/support/running.ts";
 import { filesIn, plant } from "../../support/cli/run-cli.ts";
@@ -160,8 +161,8 @@ async function followRecipe(t: TestContext, viewer: DemoPage, nameOf: SegmentNam
   t.after(() => cdn.close());
   await keepRunning(t, project, signal, /ws:\/\//);
 
-  const open = async () => {
-    const { page } = await visit(t, `http://localhost:${ports.page}/`);
+  const open = async (script?: string) => {
+    const { page } = await visit(t, `http://localhost:${ports.page}/`, script);
     return (condition: string) =>
       waitFor(() => page.evaluate(condition), { seconds: 60, otherwise: condition });
   };
@@ -169,7 +170,7 @@ async function followRecipe(t: TestContext, viewer: DemoPage, nameOf: SegmentNam
     "(({ buffered }) => buffered.length > 0 && buffered.end(0) > 28)(document.querySelector('video'))";
   await (await open())(buffered);
   const release = leaveToPeers(cdn, "/", nameOf);
-  const secondSees = await open();
+  const secondSees = await open(SLOW_MOTION);
   await secondSees("Rivulet.current.stats.peers.length > 0");
   release();
   await secondSees(buffered);

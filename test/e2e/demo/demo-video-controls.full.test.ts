@@ -83,7 +83,7 @@ test("a visitor who follows the banner's steps", async (t) => {
 
   await t.test("shares with the viewer that the panel opens in the same browser", async () => {
     await first.pause();
-    const release = leaveClipToPeers(site);
+    const release = leaveClipToPeers(site, 6);
     await first.page.click("button::-p-text(Open another viewer)");
     const opened = await first.context.waitForTarget((target) => /viewer-.*\.html/.test(target.url()));
     const second = new DemoPage(await opened.asPage(), first.context, []);

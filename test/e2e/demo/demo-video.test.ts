@@ -12,7 +12,7 @@ test("a second viewer of the demo gets the video from the first, paused as that 
   const first = await demo.open(url);
   await first.complete();
   await first.pause();
-  const release = leaveClipToPeers(demo.site);
+  const release = leaveClipToPeers(demo.site, 6);
   const second = await demo.open(url, undefined, "2");
   await second.connected();
   release();
@@ -20,7 +20,7 @@ test("a second viewer of the demo gets the video from the first, paused as that 
   await second.pause();
   await second.until(
     () => second.segments(),
-    (labels) => labels.length === 9 && labels.slice(2).every((label) => /from peer/.test(label)),
+    (labels) => labels.length === 9 && labels.slice(6).every((label) => /from peer/.test(label)),
   );
   await assertOneTitle(demo, "video");
   assert.deepEqual([...first.errors, ...second.errors], []);

@@ -61,7 +61,7 @@ function holdUntilConnected(site: Site, host: string): void {
   let release: (() => void) | undefined;
   server.prependListener("request", ({ url, headers }) => {
     if (!headers.host?.startsWith(host)) return;
-    release ??= leaveClipToPeers(site);
+    release ??= leaveClipToPeers(site, 2);
     if (url === "/connected") release();
   });
 }

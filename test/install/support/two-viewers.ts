@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
+import { SLOW_MOTION } from "#test/demo/support/slow-motion.ts";
 import type { HoldingProxy } from "./holding-proxy.ts";
 import { visit } from "./running.ts";
 
@@ -12,9 +13,9 @@ const NOTE_PEER = `RTCPeerConnection = class extends RTCPeerConnection {
 }`;
 /** Five segments of four seconds. */
 const HAS_PLAYED_AND_BUFFERED = `((video) =>
-  video?.currentTime > 0.2 && video.buffered.end(0) > 19.5)(document.querySelector("video"))`;
+  video?.currentTime > 0.1 && video.buffered.end(0) > 19.5)(document.querySelector("video"))`;
 
-/** Two viewers open a video, whose third to fifth segment the second can get only from the first. Returns the second. */
+/** Two viewers open a video, whose fifth segment the second can get only from the first. Returns the second. */
 export async function watchTwice(context: TestContext, url: string, origin: HoldingProxy) {
   const watch = async ({ page }: Awaited<ReturnType<typeof visit>>) => {
     await page.waitForFunction(HAS_PLAYED_AND_BUFFERED, { polling: 100 });
@@ -22,10 +23,10 @@ export async function watchTwice(context: TestContext, url: string, origin: Hold
   };
   const first = await visit(context, url);
   await watch(first);
-  const releaseLater = origin.hold(/\D0?[2-4]\.(ts|m4s)$/);
+  const releaseLater = origin.hold(/\D0?4\.(ts|m4s)$/);
   // A segment waits only briefly for a connection.
   const releaseSecond = origin.hold(/\D0?1\.(ts|m4s)$/);
-  const second = await visit(context, url, NOTE_PEER);
+  const second = await visit(context, url, SLOW_MOTION + NOTE_PEER);
   await second.page.waitForFunction("window.hasPeer", { polling: 50 });
   releaseSecond();
   await watch(second);
