@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { describe, it } from "node:test";
 import type { WriteStream } from "node:tty";
 import { fileURLToPath } from "node:url";
@@ -12,6 +14,7 @@ import { program } from "../../../scripts/setup/programs.mjs";
 import { leaveClipToPeers, leaveOneRendition } from "../../demo/support/clip.ts";
 import { smallGallery, startSmallSite } from "../../demo/support/small-site.ts";
 import { fullTest } from "../../support/full.ts";
+import { holdResponses } from "../../support/hold-responses.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -46,6 +49,21 @@ function copies(output: string): number {
   return Number(/\(([\d.]+) copies\)/.exec(output)?.[1]);
 }
 
+/** Does what `npm start -- --viewers 2` does, but in this process, where a test can hold the origin. */
+async function showTwoViewers(site: Site, page: string): Promise<string> {
+  const lines: string[] = [];
+  const code = await runViewers({
+    site,
+    options: readOptions(["--viewers", "2", "--page", page]),
+    terminal: new Terminal({ write: (text: string) => lines.push(text) > 0 } as WriteStream),
+    interrupted: new AbortController().signal,
+  });
+  const output = lines.join("");
+  assert.equal(code, 0, output);
+  assert.match(output, /viewer 2 complete/);
+  return output;
+}
+
 const TELL_CONNECTED = `const timer = setInterval(() => {
   if (!window.rivuletDemoStats?.().peers.length) return;
   clearInterval(timer);
@@ -67,9 +85,21 @@ function holdUntilConnected(site: Site, host: string): void {
 }
 
 describe("npm start", () => {
-  fullTest("shows two viewers of the gallery: the second takes it from the first", async () => {
-    const { code, output } = await start(["--viewers", "2", "--patience", "60"]);
+  fullTest("shows a viewer of the gallery, and ends by itself", async () => {
+    const { code, output } = await start(["--viewers", "1"]);
     assert.equal(code, 0, output);
+    assert.equal(copies(output), 1, output);
+  });
+
+  fullTest("shows two viewers of the gallery: the second takes it from the first", async (t) => {
+    const site = await startSmallSite({ patience: 60 });
+    t.after(() => site.close());
+    const { origin, folders } = site;
+    const paths = readdirSync(join(await smallGallery(), "gallery")).map((name) => folders.gallery + name);
+    origin.server.prependListener("request", ({ url, headers }) => {
+      if (url === "/gallery.html" && headers.host?.startsWith("viewer-2.")) holdResponses(origin, ...paths);
+    });
+    const output = await showTwoViewers(site, "gallery");
     assert.equal(copies(output), 1, output);
   });
 
@@ -91,22 +121,12 @@ describe("npm start", () => {
     assert.match(output, /Super peer not running.*node-datachannel/);
   });
 
-  // In this process, because the test has to hold the origin.
   fullTest("shows two viewers of the video page, who cost the origin at most 1.2 copies", async (t) => {
     const site = await startSmallSite();
     t.after(() => site.close());
     leaveOneRendition(site);
     holdUntilConnected(site, "viewer-2.localhost");
-    const lines: string[] = [];
-    const code = await runViewers({
-      site,
-      options: readOptions(["--viewers", "2", "--page", "video"]),
-      terminal: new Terminal({ write: (text: string) => lines.push(text) > 0 } as WriteStream),
-      interrupted: new AbortController().signal,
-    });
-    const output = lines.join("");
-    assert.equal(code, 0, output);
-    assert.match(output, /viewer 2 complete/);
+    const output = await showTwoViewers(site, "video");
     assert.ok(copies(output) <= 1.2, output);
   });
 
