@@ -14,10 +14,11 @@ const SAMPLE_MS = 500;
  * @returns {{seconds(): number, stop(): void}} `seconds`: since the process started; 0 where it cannot be measured.
  */
 export function startCpuMeter(pid) {
+  const ticksOfTree = treeReader(pid);
   let total = 0;
   let last = 0;
   const sample = () => {
-    const now = canMeasureCpu ? ticksOfTree(pid) : 0;
+    const now = canMeasureCpu ? ticksOfTree() : 0;
     total += Math.max(0, now - last);
     last = now;
     return total / TICKS_PER_SECOND;
@@ -26,26 +27,33 @@ export function startCpuMeter(pid) {
   return { seconds: sample, stop: () => clearInterval(timer) };
 }
 
-/** @param {number} root */
-function ticksOfTree(root) {
-  const processes = readdirSync("/proc")
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap(readProcess);
-  const tree = processes.filter(({ pid }) => pid === root);
-  for (const { pid } of tree) tree.push(...processes.filter(({ parent }) => parent === pid));
-  return tree.reduce((sum, { ticks }) => sum + ticks, 0);
+/**
+ * Returns a function that reads the ticks of a tree. It reads a process of another tree only once: none changes sides.
+ * @param {number} root
+ */
+function treeReader(root) {
+  let others = new Set();
+  return () => {
+    const all = readdirSync("/proc").map(Number).filter(Number.isInteger);
+    const processes = all.filter((pid) => !others.has(pid)).flatMap(readProcess);
+    const tree = processes.filter(({ pid }) => pid === root);
+    for (const { pid } of tree) tree.push(...processes.filter(({ parent }) => parent === pid));
+    others = new Set(all);
+    for (const { pid } of tree) others.delete(pid);
+    return tree.reduce((sum, { ticks }) => sum + ticks, 0);
+  };
 }
 
 /**
  * See proc_pid_stat(5). The ticks are utime, stime, cutime and cstime.
- * @param {string} pid
+ * @param {number} pid
  */
 function readProcess(pid) {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
-    return [{ pid: Number(pid), parent: Number(fields[1]), ticks }];
+    return [{ pid, parent: Number(fields[1]), ticks }];
   } catch {
     // It has ended since the listing.
     return [];
