@@ -1,5 +1,5 @@
 import type { Site } from "#demo/server/site.ts";
-import { holdDownloads } from "./hold-downloads.ts";
+import { withhold } from "#test/support/withhold.ts";
 import { SLOW_MOTION } from "./slow-motion.ts";
 
 const ONE_RENDITION = `#EXTM3U
@@ -15,7 +15,7 @@ export function leaveOneRendition({ origin, folders }: Site): void {
 /** The origin holds this segment of the clip, in each rendition, until the returned function is called. */
 export function holdClipSegment({ origin, folders }: Site, name: string): () => void {
   const paths = ["240p", "360p", "540p"].map((rendition) => `${folders.video}${rendition}/${name}`);
-  return holdDownloads(origin, ...paths);
+  return withhold(origin, (path) => paths.includes(path));
 }
 
 /** Viewers who open the video page from now on wait for peers as long as they can. */

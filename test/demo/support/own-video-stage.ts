@@ -6,9 +6,9 @@ import { type OwnVideo, openOwnVideo } from "#demo/server/video/own-video.ts";
 import { findSource } from "#demo/server/video/source.ts";
 import { program } from "../../../scripts/setup/programs.mjs";
 import type { TestOrigin } from "../../support/test-origin.ts";
+import { withhold } from "../../support/withhold.ts";
 import { makeViewersPatient } from "./clip.ts";
 import { type DemoPage, type DemoStage, openDemo } from "./demo-stage.ts";
-import { holdDownloads } from "./hold-downloads.ts";
 
 /** Markup, a shell's quotes, a URL's delimiters and a page's placeholder. */
 export const AWKWARD_NAME = `-Zoë's "<b>clip" #1 50% $HOME {{signal}} 日本`;
@@ -50,8 +50,8 @@ export type SegmentName = (number: number) => string;
  * that a viewer can connect before it requests that.
  */
 export function leaveToPeers(origin: TestOrigin, folder: string, nameOf: SegmentName): () => void {
-  holdDownloads(origin, folder + nameOf(5));
-  return holdDownloads(origin, folder + nameOf(1));
+  withhold(origin, (path) => path === folder + nameOf(5));
+  return withhold(origin, (path) => path === folder + nameOf(1));
 }
 
 /** Opens a second viewer on a host of its own, which completes only with segments from `first`. */

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
 import { describe, it } from "node:test";
 import type { WriteStream } from "node:tty";
 import { fileURLToPath } from "node:url";
@@ -14,7 +12,7 @@ import { program } from "../../../scripts/setup/programs.mjs";
 import { leaveClipToPeers, leaveOneRendition } from "../../demo/support/clip.ts";
 import { smallGallery, startSmallSite } from "../../demo/support/small-site.ts";
 import { fullTest } from "../../support/full.ts";
-import { holdResponses } from "../../support/hold-responses.ts";
+import { withhold } from "../../support/withhold.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -94,10 +92,10 @@ describe("npm start", () => {
   fullTest("shows two viewers of the gallery: the second takes it from the first", async (t) => {
     const site = await startSmallSite({ patience: 60 });
     t.after(() => site.close());
-    const { origin, folders } = site;
-    const paths = readdirSync(join(await smallGallery(), "gallery")).map((name) => folders.gallery + name);
-    origin.server.prependListener("request", ({ url, headers }) => {
-      if (url === "/gallery.html" && headers.host?.startsWith("viewer-2.")) holdResponses(origin, ...paths);
+    // The Service Worker needs the origin for the manifest, and for one byte that confirms each file.
+    withhold(site.origin, (path, _start, { host, range }) => {
+      const isFile = path.startsWith(site.folders.gallery) && !path.endsWith(".json");
+      return isFile && range !== "bytes=0-0" && String(host).startsWith("viewer-2.");
     });
     const output = await showTwoViewers(site, "gallery");
     assert.equal(copies(output), 1, output);

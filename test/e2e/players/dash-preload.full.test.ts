@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { BytesBySource } from "#sdk/entries/index.ts";
+import { withhold } from "#test/support/withhold.ts";
 import { packageVideo } from "../../support/packagers.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
@@ -9,7 +10,6 @@ import { startTestOrigin } from "../../support/test-origin.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 import { MODULES } from "./support/own-settings-stage.ts";
 import { receivedBytes } from "./support/peer-bytes.ts";
-import { withhold } from "./support/withhold.ts";
 
 const PRELOADED_BYTES = 1_800_000;
 

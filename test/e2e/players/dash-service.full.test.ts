@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import type { BrowserContext } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { type IsWithheld, withhold } from "#test/support/withhold.ts";
 import { root } from "../../../scripts/root.mjs";
 import { shareChromium } from "../../support/chromium.ts";
 import { broadcast, ON_DEMAND, packageVideo } from "../../support/packagers.ts";
@@ -17,7 +18,6 @@ import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { untilReceived } from "./support/peer-bytes.ts";
 import { BUILDS, type Loaded, type Played, type PlayerName, play, start } from "./support/player-page.ts";
-import { type IsWithheld, withhold } from "./support/withhold.ts";
 
 /** 32 s, so that the service can hash the last segments well before they are requested. */
 const LOOPS = 3;

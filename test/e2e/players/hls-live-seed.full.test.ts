@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { withhold } from "#test/support/withhold.ts";
 import { startCli } from "../../support/cli/run-cli.ts";
 import { LiveChannel } from "../../support/live-channel.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
@@ -9,7 +10,6 @@ import { waitFor } from "../../support/wait-for.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 import { SEGMENT_SECONDS, tsMaster, tsPlaylist, tsSegment } from "./support/hls-segments.ts";
 import { pausedPlayer, WINDOW_SEGMENTS } from "./support/live-viewers.ts";
-import { withhold } from "./support/withhold.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 const [TAGS = ""] = /(<script src=.*\n)+/.exec(readFileSync(new URL("docs/video.md", ROOT), "utf8")) ?? [];

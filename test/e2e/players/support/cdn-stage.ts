@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Browser, BrowserContext } from "puppeteer-core";
+import { withhold } from "#test/support/withhold.ts";
 import { openStage, type Stage, type Viewer } from "../../../support/pages/stage.ts";
 import { waitForStats } from "../../../support/pages/visit.ts";
 import { startTestOrigin, type TestOrigin } from "../../../support/test-origin.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 import { ENDING, LONG_SECONDS, longFiles, longPlaylists } from "./long-video.ts";
 import { untilReceived } from "./peer-bytes.ts";
-import { withhold } from "./withhold.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
 

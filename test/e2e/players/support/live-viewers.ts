@@ -1,12 +1,12 @@
 // Viewers of a live channel that goes on only when the test says so. They are paused, so no deadline comes closer.
 
+import { withhold } from "#test/support/withhold.ts";
 import type { LiveChannel } from "../../../support/live-channel.ts";
 import type { Viewer } from "../../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../../support/pages/visit.ts";
 import type { TestOrigin } from "../../../support/test-origin.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 import { receivedBytes } from "./peer-bytes.ts";
-import { withhold } from "./withhold.ts";
 
 /** A viewer's position stays in a playlist of this length, and its page in the swarm. */
 export const WINDOW_SEGMENTS = 20;

@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Browser, BrowserContext } from "puppeteer-core";
+import { withhold } from "#test/support/withhold.ts";
 import type { Viewer } from "../../../support/pages/stage.ts";
 import { waitForStats } from "../../../support/pages/visit.ts";
 import { runningServer } from "../../../support/signaling/running-server.ts";
 import { startTestOrigin } from "../../../support/test-origin.ts";
 import { openCdnStage } from "./cdn-stage.ts";
-import { withhold } from "./withhold.ts";
 
 /** Segments `0.ts`, `1.ts` and so on, which have no piece in common. */
 export function numberedSegments(sizes: readonly number[], version = ""): Uint8Array[] {

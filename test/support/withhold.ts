@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { TestOrigin } from "../../../support/test-origin.ts";
+import type { TestOrigin } from "./test-origin.ts";
 
 /** `start`: the first byte that is requested. */
 export type IsWithheld = (path: string, start: number, headers: IncomingHttpHeaders) => boolean;
