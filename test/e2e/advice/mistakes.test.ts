@@ -39,7 +39,7 @@ const QUIET: Readonly<Record<string, Setup & { readonly needsPeer?: boolean }>> 
   },
 };
 
-test("a page says why it saves nothing", { concurrency: 4 }, async (t) => {
+test("a page says why it saves nothing", { concurrency: 2 }, async (t) => {
   const { browser, close } = await launchChromium({
     args: [...IN_PARALLEL, ...WITHOUT_GPU, "--disable-features=WebRtcHideLocalIpsWithMdns"],
   });
