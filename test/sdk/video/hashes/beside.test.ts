@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { fullTest } from "#test/support/full.ts";
 import { bytesOf } from "../../../support/client/sample.ts";
 import { bytesIn, VIDEO } from "../../../support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
+const openStream = inVirtualTime(openStreamSite);
+
 test("a page without a manifest shares each source by the manifest beside its playlist", async (t) => {
-  const { film, listBeside, viewer, copies } = await openStreamSite(t);
+  const { film, listBeside, viewer, copies } = await openStream(t);
   const [alice, bob] = [viewer(), viewer()];
   for (const folder of ["/one", "/two"]) {
     const segments = film(folder, 4);
@@ -21,7 +24,7 @@ test("a page without a manifest shares each source by the manifest beside its pl
 });
 
 test("the first segment, which loads before the manifest, is seeded too", async (t) => {
-  const { film, listBeside, viewer, copies } = await openStreamSite(t);
+  const { film, listBeside, viewer, copies } = await openStream(t);
   const segments = film("/film", 2);
   await listBeside("/film", segments);
   await viewer().load("/film/index.m3u8", segments);
@@ -30,7 +33,7 @@ test("the first segment, which loads before the manifest, is seeded too", async 
 });
 
 test("a manifest beside a playlist lists nothing for the page, nor for another playlist", async (t) => {
-  const { film, listBeside, viewer, origin } = await openStreamSite(t);
+  const { film, listBeside, viewer, origin } = await openStream(t);
   const forged = { path: "/video.bin", bytes: bytesOf(VIDEO.byteLength, 99) };
   const segments = film("/foreign", 1);
   await listBeside("/foreign", [...segments, forged], "/");
@@ -45,7 +48,7 @@ test("a manifest beside a playlist lists nothing for the page, nor for another p
 });
 
 test("the playlist's query is sent with the request for its manifest", async (t) => {
-  const { film, viewer } = await openStreamSite(t);
+  const { film, viewer } = await openStream(t);
   const requested: string[] = [];
   const noting = (input: RequestInfo | URL, init?: RequestInit) => {
     requested.push(String(input).replace(/^.*\/film/, ""));
@@ -56,7 +59,7 @@ test("the playlist's query is sent with the request for its manifest", async (t)
 });
 
 fullTest("50 changes of source leave 16 manifests open, and the last 8 once they are idle", async (t) => {
-  const { film, listBeside, viewer, server } = await openStreamSite(t);
+  const { film, listBeside, viewer, server } = await openStream(t);
   let skippedMs = 0;
   const { rivulet, load } = viewer({}, { now: () => performance.now() + skippedMs });
   for (let number = 0; number < 50; number++) {
@@ -73,7 +76,7 @@ fullTest("50 changes of source leave 16 manifests open, and the last 8 once they
 });
 
 test("a stream without a manifest is requested once, reported once with the fix, and counted", async (t) => {
-  const { film, viewer, origin } = await openStreamSite(t);
+  const { film, viewer, origin } = await openStream(t);
   const { rivulet, play, of } = viewer();
   await play("/film/index.m3u8", film("/film", 4));
   assert.deepEqual(of("problem"), []);
@@ -88,7 +91,7 @@ test("a stream without a manifest is requested once, reported once with the fix,
 });
 
 test("a manifest that lacks the segments is named, and a token in their URLs is not", async (t) => {
-  const { film, listBeside, viewer } = await openStreamSite(t);
+  const { film, listBeside, viewer } = await openStream(t);
   const segments = film("/film");
   await listBeside("/film", segments);
   const { play, of } = viewer();
@@ -103,7 +106,7 @@ test("a manifest that lacks the segments is named, and a token in their URLs is 
 });
 
 test("adverts in a stream that the page's manifest lists start no search and no warning", async (t) => {
-  const { film, listBeside, viewer, origin } = await openStreamSite(t);
+  const { film, listBeside, viewer, origin } = await openStream(t);
   const segments = film("/film");
   await listBeside("/film", segments);
   const { rivulet, play, of } = viewer({ manifest: "/film/rivulet.json" });
@@ -113,7 +116,7 @@ test("adverts in a stream that the page's manifest lists start no search and no 
 });
 
 test("a film is shared around a house advert that the page's manifest lists", async (t) => {
-  const { film, listBeside, viewer, copies } = await openStreamSite(t);
+  const { film, listBeside, viewer, copies } = await openStream(t);
   const [advert, segments] = [film("/house", 2), film("/film", 12)];
   await listBeside("/house", advert);
   await listBeside("/film", segments);
@@ -126,7 +129,7 @@ test("a film is shared around a house advert that the page's manifest lists", as
 });
 
 test("the search beside a playlist ends after three failures, but not while the origin is busy", async (t) => {
-  const { film, viewer, origin } = await openStreamSite(t);
+  const { film, viewer, origin } = await openStream(t);
   origin.faults.set("/busy/rivulet.json", { status: 503 });
   let skippedMs = 0;
   const { play } = viewer({}, { now: () => performance.now() + skippedMs });
@@ -140,7 +143,7 @@ test("the search beside a playlist ends after three failures, but not while the 
 });
 
 test("preloaded segments, which name no playlist, are not reported; a player that never names one is", async (t) => {
-  const { film, listBeside, viewer } = await openStreamSite(t);
+  const { film, listBeside, viewer } = await openStream(t);
   const segments = film("/film", 1);
   await listBeside("/film", segments);
   const [shaka, own] = [viewer(), viewer()];
@@ -157,7 +160,7 @@ test("preloaded segments, which name no playlist, are not reported; a player tha
 });
 
 test("without `streamDiscovery` nothing is searched, and the page's manifest is named", async (t) => {
-  const { film, viewer, origin } = await openStreamSite(t, {});
+  const { film, viewer, origin } = await openStream(t, {});
   const { play, of } = viewer({ manifest: "/rivulet.json", streamDiscovery: false });
   await play("/film/index.m3u8", film("/film"));
   assert.deepEqual(origin.log.requests("/film/rivulet.json"), []);
@@ -165,7 +168,7 @@ test("without `streamDiscovery` nothing is searched, and the page's manifest is 
 });
 
 test("excluded segments are neither searched nor reported", async (t) => {
-  const { film, viewer, origin } = await openStreamSite(t);
+  const { film, viewer, origin } = await openStream(t);
   const { rivulet, of } = viewer({ exclude: ["*.ts"] });
   await rivulet.ready;
   const playback = { dueInMs: 9000, playlist: `${origin.url}/film/index.m3u8` };
@@ -177,7 +180,7 @@ test("excluded segments are neither searched nor reported", async (t) => {
 });
 
 test("a manifest request that failed is repeated for a later segment", async (t) => {
-  const { film, listBeside, viewer, origin } = await openStreamSite(t);
+  const { film, listBeside, viewer, origin } = await openStream(t);
   const segments = film("/film", 2);
   await listBeside("/film", segments);
   origin.faults.set("/film/rivulet.json", { status: 503, times: 1 });
@@ -190,7 +193,7 @@ test("a manifest request that failed is repeated for a later segment", async (t)
 });
 
 test("unlisted segments keep the bandwidth estimate current", async (t) => {
-  const { viewer } = await openStreamSite(t);
+  const { viewer } = await openStream(t);
   const { rivulet } = viewer();
   await rivulet.ready;
   await rivulet.keep("/a.ts", bytesOf(100_000), { timing: { firstByteMs: 30, bodyMs: 100 } });

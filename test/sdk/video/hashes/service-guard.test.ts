@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
 import { signedToken, TOKEN_SECRET } from "../../../support/signaling/tokens.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
+const openStream = inVirtualTime(openStreamSite);
+
 const FILM = "/film/index.m3u8";
 
 async function openGuarded(t: TestContext) {
-  const site = await openStreamSite(t, { tokenSecret: TOKEN_SECRET, manifestRequireToken: true });
+  const site = await openStream(t, { tokenSecret: TOKEN_SECRET, manifestRequireToken: true });
   const member = (folders: readonly string[]) =>
     site.viewer({
       authHeaders: [],

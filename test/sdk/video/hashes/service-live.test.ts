@@ -1,14 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TrackerClient } from "#sdk/platform/tracker/client.ts";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
 import { mediaPlaylist } from "../../../support/signaling/manifest-stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
+const openStream = inVirtualTime(openStreamSite);
+
 const EVENT = "/event/index.m3u8";
 
 test("viewers far behind the live edge share by segment lists, beyond the first one", async (t) => {
-  const { film, viewer, origin, copies } = await openStreamSite(t, { manifestLiveSegments: 2 });
+  const { film, viewer, origin, copies } = await openStream(t, { manifestLiveSegments: 2 });
   const segments = film("/event", 20);
   origin.files.set(EVENT, Buffer.from(mediaPlaylist(segments.map(({ path }) => path))));
   await viewer().load(EVENT, segments.slice(0, 10));
@@ -19,7 +22,7 @@ test("viewers far behind the live edge share by segment lists, beyond the first 
 });
 
 test("LL-HLS parts are listed and shared", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const parts = film("/event").map((part) => ({ ...part, partMs: 500, live: true }));
   const [ann, bob] = [viewer(), viewer()];
   await ann.load(EVENT, parts.slice(0, 1));
@@ -34,7 +37,7 @@ test("LL-HLS parts are listed and shared", async (t) => {
 });
 
 test("a viewer leaves a live swarm once the playlist has none of its segments, and joins again when it plays", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const segments = film("/event").map((segment) => ({ ...segment, live: true }));
   const [ann, bob] = [viewer(), viewer()];
   await ann.load(EVENT, segments.slice(0, 1));

@@ -11,16 +11,19 @@ import {
   type TestSegment,
   tracker,
 } from "#test/support/client/stream-site.ts";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
 import { mediaPlaylist } from "#test/support/signaling/manifest-stage.ts";
 import { httpUrl } from "#test/support/signaling/running-server.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
+const openStream = inVirtualTime(openStreamSite);
+
 const EVENT = "/event/index.m3u8";
 /** As in an audience of millions: this page is never the one to request a segment. */
 const IN_A_CROWD = { oneIn: 0xffff };
 
-type Site = Awaited<ReturnType<typeof openStreamSite>>;
+type Site = Awaited<ReturnType<typeof openStream>>;
 type Kind = "segments" | "LL-HLS parts" | "byte ranges";
 const KINDS: Record<Kind, (site: Site) => TestSegment[]> = {
   segments: ({ film }) => film("/event", 12),
@@ -38,7 +41,7 @@ const KINDS: Record<Kind, (site: Site) => TestSegment[]> = {
 
 /** Ann and Bob have played four segments of a live stream, and Bob has been pushed the fifth. */
 async function event(t: TestContext, { isPinned = false, kind = "segments" as Kind } = {}) {
-  const site = await openStreamSite(t, (url) => ({
+  const site = await openStream(t, (url) => ({
     origins: [],
     originMap: [`${url}/event/=${url}/event/`],
   }));

@@ -5,9 +5,12 @@ import { type TestContext, test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import { bytesIn } from "#test/support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES, tracker } from "#test/support/client/stream-site.ts";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { seedsOf } from "#test/support/seeds.ts";
 import { serve } from "#test/support/signaling/manifest-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+
+const openStream = inVirtualTime(openStreamSite);
 
 const SEGMENTS = 6;
 const FILM = "/film/index.m3u8";
@@ -42,7 +45,7 @@ async function openVaryingSite(t: TestContext, { versionOf, etag = "of the bytes
     if (request.method === "GET") sentBytes += SEGMENT_BYTES;
     response.writeHead(200, { ...head, "content-length": SEGMENT_BYTES }).end(bytesOf(pathname, version));
   });
-  const site = await openStreamSite(t, { origins: [cdn] });
+  const site = await openStream(t, { origins: [cdn] });
   const paths = Array.from({ length: SEGMENTS }, (_, n) => `/film/${n}.ts`);
   const viewer = ({ token, ...own }: Traits) => {
     // As a browser adds them: to the CDN's requests only, and unseen by the page.
@@ -136,7 +139,7 @@ test("a viewer whom the origin refuses gets its refusal, though a peer has the s
 });
 
 test("viewers with a session id in each URL share, with no rule", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const segments = film("/film");
   const own = (id: string) =>
     [
@@ -150,7 +153,7 @@ test("viewers with a session id in each URL share, with no rule", async (t) => {
 });
 
 test("each group's first segment comes from the origin, as audio says nothing about video", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const segments = [...film("/video", 3), ...film("/audio", 3)].map((one) => ({
     ...one,
     group: one.path.slice(1, 6),
@@ -168,7 +171,7 @@ for (const [where, onServer, onPage] of [
   ["a title on the page", undefined, "film/index.m3u8"],
 ])
   test(`with ${where} excluded, its viewers neither meet nor request hashes, and other titles are shared`, async (t) => {
-    const { film, viewer, server, origin } = await openStreamSite(t, (origin) => ({
+    const { film, viewer, server, origin } = await openStream(t, (origin) => ({
       manifestExclude: onServer ? [origin + onServer] : [],
     }));
     const [excluded, other] = [film("/film", 3), film("/other", 3)];
@@ -185,7 +188,7 @@ for (const [where, onServer, onPage] of [
   });
 
 test("with an older server, a page gets its segment lists by GET", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const segments = film("/film");
   const released: typeof tracker = (options) =>
     tracker({
@@ -203,7 +206,7 @@ test("with an older server, a page gets its segment lists by GET", async (t) => 
 test("viewers whom content steering moves to another CDN share there too, after one segment from it", async (t) => {
   const bytes = new Map<string, Uint8Array>();
   const second = await serve(t, ({ url = "" }, response) => response.end(bytes.get(url)));
-  const { film, viewer } = await openStreamSite(t, (origin) => ({ origins: [origin, second] }));
+  const { film, viewer } = await openStream(t, (origin) => ({ origins: [origin, second] }));
   const segments = film("/film").map((one, at) => {
     bytes.set(one.path, one.bytes);
     return at < 4 ? one : { ...one, path: second + one.path };

@@ -3,15 +3,18 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { concatBytes } from "#sdk/base/bytes.ts";
 import { RECHECK_MS } from "#signaling/services/manifests/digest-cache.ts";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { fullTest } from "#test/support/full.ts";
 import { bytesOf } from "../../../support/client/sample.ts";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "../../../support/client/stream-site.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
+const openStream = inVirtualTime(openStreamSite);
+
 const FILM = "/film/index.m3u8";
 
 test("a viewer who is alone costs the origin nothing extra, and never contacts the service", async (t) => {
-  const { film, viewer, origin } = await openStreamSite(t, {});
+  const { film, viewer, origin } = await openStream(t, {});
   const segments = film("/film");
   const alice = viewer();
   await alice.play(FILM, segments);
@@ -23,7 +26,7 @@ test("a viewer who is alone costs the origin nothing extra, and never contacts t
 });
 
 test("later viewers take a title from the first, and the origin sends one more copy for all", async (t) => {
-  const { film, viewer, copies } = await openStreamSite(t, {});
+  const { film, viewer, copies } = await openStream(t, {});
   // Names that show no order.
   const segments = film("/film", 8, (number) => `${"qwertzui"[number]}.ts`);
   await viewer().load(FILM, segments);
@@ -36,7 +39,7 @@ test("later viewers take a title from the first, and the origin sends one more c
 });
 
 test("a title is hashed from the playhead on", async (t) => {
-  const { film, viewer, copies } = await openStreamSite(t, {});
+  const { film, viewer, copies } = await openStream(t, {});
   const segments = film("/film", 20);
   await viewer().load(FILM, segments);
   await viewer().follow(FILM, segments.slice(6, 9));
@@ -44,7 +47,7 @@ test("a title is hashed from the playhead on", async (t) => {
 });
 
 test("a first viewer's altered segment reaches nobody", async (t) => {
-  const { film, viewer, origin } = await openStreamSite(t, {});
+  const { film, viewer, origin } = await openStream(t, {});
   const segments = film("/film", 4);
   const mallory = viewer();
   await mallory.load(FILM, segments.slice(0, 1));
@@ -60,7 +63,7 @@ test("a first viewer's altered segment reaches nobody", async (t) => {
 });
 
 test("byte ranges of one file are shared and hashed one by one", async (t) => {
-  const { film, playlist, viewer, origin } = await openStreamSite(t, {});
+  const { film, playlist, viewer, origin } = await openStream(t, {});
   const parts = film("/parts", 12);
   origin.files.set("/film/all.mp4", concatBytes(parts.map(({ bytes }) => bytes)));
   const segments = parts.map(({ bytes }, at) => ({
@@ -88,7 +91,7 @@ const withQuery = (segments: readonly TestSegment[], query: string) =>
   segments.map((one) => ({ ...one, path: `${one.path}?${query}` }));
 
 test("viewers with their own playlists and adverts share the film between them", async (t) => {
-  const { film, playlist, viewer } = await openStreamSite(t, { manifestIgnoreQuery: ["auth"] });
+  const { film, playlist, viewer } = await openStream(t, { manifestIgnoreQuery: ["auth"] });
   const segments = film("/film");
   const stitched = (name: string) => {
     const own = withQuery(segments, `auth=${name}`);
@@ -103,7 +106,7 @@ test("viewers with their own playlists and adverts share the film between them",
 });
 
 test("`streamId` lets viewers meet whose URLs have nothing in common", async (t) => {
-  const { film, playlist, viewer, origin } = await openStreamSite(t, {});
+  const { film, playlist, viewer, origin } = await openStream(t, {});
   const segments = film("/a", 4);
   const copy = segments.map((one) => ({ ...one, path: one.path.replace("/a/", "/b/") }));
   for (const { path, bytes } of copy) origin.files.set(path, bytes);
@@ -116,7 +119,7 @@ test("`streamId` lets viewers meet whose URLs have nothing in common", async (t)
 });
 
 fullTest("viewers of different titles stay alone", async (t) => {
-  const { film, viewer, server } = await openStreamSite(t, {});
+  const { film, viewer, server } = await openStream(t, {});
   const viewers = [viewer(), viewer(), viewer()];
   for (const [at, one] of viewers.entries()) await one.play(`/${at}/index.m3u8`, film(`/${at}`, 3));
   await waitFor(() => server.stats().rooms === 6);
@@ -127,7 +130,7 @@ fullTest("viewers of different titles stay alone", async (t) => {
 });
 
 test("a token that would keep viewers apart gets a hint with the rule", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const info = t.mock.method(console, "info", () => undefined);
   const query = "auth=3f9a0c77d1e24b68";
   await viewer().load(`${FILM}?${query}`, withQuery(film("/film", 3), query));
@@ -137,7 +140,7 @@ test("a token that would keep viewers apart gets a hint with the rule", async (t
 });
 
 test("a title whose names resemble those of the page's manifest gets no hint at a rule", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const info = t.mock.method(console, "info", () => undefined);
   const segments = film("/v1.0", 1, () => "video.bin");
   await viewer({ manifest: "/rivulet.json" }).load("/v1.0/index.m3u8", segments);
@@ -145,7 +148,7 @@ test("a title whose names resemble those of the page's manifest gets no hint at 
 });
 
 test("a refusal of the service is reported with its reason, and not repeated for each segment", async (t) => {
-  const { film, viewer } = await openStreamSite(t, { manifestMaxResourceBytes: 1000 });
+  const { film, viewer } = await openStream(t, { manifestMaxResourceBytes: 1000 });
   const segments = film("/film");
   await viewer().load(FILM, segments);
   const bob = viewer();
@@ -155,7 +158,7 @@ test("a refusal of the service is reported with its reason, and not repeated for
 });
 
 test("with `manifestKey`, a segment list signed by another key is not used", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const segments = film("/film");
   await viewer().load(FILM, segments);
   const bob = viewer({ manifestKey: "A".repeat(43) });
@@ -165,7 +168,7 @@ test("with `manifestKey`, a segment list signed by another key is not used", asy
 });
 
 test("hashing pauses between viewers who exchange nothing, until another one arrives", async (t) => {
-  const { film, viewer, copies } = await openStreamSite(t, {});
+  const { film, viewer, copies } = await openStream(t, {});
   const segments = film("/film", 32);
   await viewer().load(FILM, segments.slice(0, 1));
   const bob = viewer();
@@ -180,7 +183,7 @@ test("hashing pauses between viewers who exchange nothing, until another one arr
 });
 
 test("a rewind does not cost a segment list for each segment", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const segments = film("/film").map((one, at, all) => ({
     ...one,
     segments: all.slice(at, at + 6).map(({ path }) => ({ url: path })),
@@ -194,7 +197,7 @@ test("a rewind does not cost a segment list for each segment", async (t) => {
 });
 
 test('signed segments with `mediaQuery: "match"` are not hashed, and the owner is told', async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const segments = withQuery(film("/film"), "token=a");
   await viewer().load(FILM, segments);
   const bob = viewer({ mediaQuery: "match" });
@@ -204,7 +207,7 @@ test('signed segments with `mediaQuery: "match"` are not hashed, and the owner i
 });
 
 test("a player that starts over gets the broadcast that has replaced the first", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
+  const { film, viewer } = await openStream(t, {});
   const segments = film("/film", 4);
   const [alice, bob] = [viewer(), viewer()];
   await alice.load(FILM, segments);

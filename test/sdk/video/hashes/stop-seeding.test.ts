@@ -1,15 +1,18 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
 import { casesOf } from "../../../support/full.ts";
 import { waitFor } from "../../../support/wait-for.ts";
+
+const openStream = inVirtualTime(openStreamSite);
 
 const [ONE, TWO] = ["/films/1/index.m3u8", "/films/2/index.m3u8"];
 const SOURCES = ["the service", "a manifest beside the playlist", "the page's manifest"] as const;
 
 /** Alice has played two titles. */
 async function openTwoTitles(t: TestContext, source: (typeof SOURCES)[number]) {
-  const site = await openStreamSite(t, source === "the service" ? {} : undefined);
+  const site = await openStream(t, source === "the service" ? {} : undefined);
   const [one, two] = [site.film("/films/1", 3), site.film("/films/2", 3)];
   const isNamed = source === "the page's manifest";
   if (isNamed) await site.listBeside("/films", [...one, ...two]);
@@ -49,7 +52,7 @@ for (const source of casesOf(SOURCES, 2)) {
 }
 
 test("the page leaves a stopped title's swarms, and a segment that was in flight does not bring it back", async (t) => {
-  const { film, viewer, server, origin } = await openStreamSite(t, {});
+  const { film, viewer, server, origin } = await openStream(t, {});
   const [first, late] = film("/films/1", 2);
   assert.ok(first && late);
   const { rivulet, load } = viewer();
