@@ -72,7 +72,9 @@ test("one tag serves a catalogue, and the service hashes only the title that two
   });
   await untilReceived(second, endingBytes());
   assert.deepEqual([...new Set(fetched().map(({ path }) => path.split("/")[2]))], ["742"]);
-  const segments = fetched().filter(({ path, status }) => path.endsWith(".m4s") && status === 200);
+  const segments = fetched().filter(
+    ({ path, method, status }) => path.endsWith(".m4s") && method === "GET" && status === 200,
+  );
   assert.equal(new Set(segments.map(({ path }) => path)).size, segments.length);
   assert.deepEqual(complaints(first, second), []);
 });
