@@ -100,6 +100,8 @@ export function testPlayer(player: PlayerName, playlists: Readonly<Record<string
       numbers.some((number) => log.requests(`/assets/video-${number}.m4s`).some(({ closed }) => !closed));
     await start(viewer, anyPlaylist);
     await waitFor(() => isLoading(2));
+    // A player that is still starting seeks to its own start position.
+    await waitFor(() => viewer.page.evaluate("document.querySelector('video').readyState >= 2"));
     await seek(viewer, 7);
     await waitFor(() => isLoading(3, 4), { seconds: 60 });
     await stop(viewer);
