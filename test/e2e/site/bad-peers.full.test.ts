@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
-import { holdResponses } from "#test/support/hold-responses.ts";
 import { fallSilentAfter, flipBits } from "#test/support/pages/misbehaving-peer.ts";
 import { openStage } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, listen, stats, waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+import { withhold } from "#test/support/withhold.ts";
 
 const SIZES = { "a.bin": 800_000, "b.bin": 800_000 };
 const NAMES = Object.keys(SIZES);
@@ -17,7 +17,8 @@ async function meet(t: TestContext, misbehave: (page: Page) => Promise<void>) {
   const bad = await stage.open(undefined, misbehave);
   await fetchAll(bad, NAMES);
   stage.origin.log.reset();
-  const release = holdResponses(stage.origin, ...NAMES.map((name) => `/assets/${name}`));
+  // Without a response to HEAD, the page would not know that it can request ranges.
+  const release = withhold(stage.origin, (path) => path.startsWith("/assets/"));
   const viewer = await stage.open();
   await waitForStats(viewer, ({ peers }) => peers.length === 1);
   return { stage, bad, viewer, release };
