@@ -13,7 +13,6 @@ import { waitFor } from "../../../support/wait-for.ts";
 import { tsMaster, tsPlaylist, tsSegment } from "../../players/support/hls-segments.ts";
 import { mediaFiles, mediaPlaylists } from "../../players/support/player-page-media.ts";
 import { HELD } from "./held-requests.ts";
-import { withoutTimeLimits } from "./time-limits.ts";
 import { controlled, type PageWindow, text } from "./worker-page.ts";
 
 const distDir = fileURLToPath(new URL("../../../../packages/sdk/dist/", import.meta.url));
@@ -86,7 +85,7 @@ export async function openNativeStage() {
     async open(path: string, beside?: NativeViewer): Promise<NativeViewer> {
       const context = beside?.page.browserContext() ?? (await chromium.browser.createBrowserContext());
       contexts.add(context);
-      const { page, consoleLines } = await watchedPage(context, withoutTimeLimits);
+      const { page, consoleLines } = await watchedPage(context);
       await page.goto(site.url + path);
       return new NativeViewer(page, consoleLines);
     },
