@@ -97,11 +97,11 @@ for (const seed of SEEDS)
   test(`site ${seed} in Chromium: the page sees the same as without Rivulet, and the origin has no more load`, async (t) => {
     // The Service Worker handles files of 4 MiB or more differently.
     const files = generateSite(seed, seed % 4 === 0 ? 6 * MIB : 640 * KIB);
-    const requests = files.map((file) => file.request);
     const held = files.flatMap(({ path, isHeld }) => (isHeld ? [{ url: path }] : []));
     const { origin, open } = await openSite(t, files);
     const peers: Page[] = [];
-    const visit = async (page: Page, get: string) => {
+    const visit = async (page: Page, get: string, wanted = files) => {
+      const requests = wanted.map((file) => file.request);
       const loads = origin.beginVisit();
       const loadOf = (url: string) => [...loads].find(([file]) => file.request.url === url)?.[1];
       // A visitor that failed leaves too, or the next ones would count it as a peer.
@@ -112,7 +112,7 @@ for (const seed of SEEDS)
       });
       // Otherwise the next visitor may dial this one, and plan with a peer that never connects.
       for (const peer of peers) await connected(peer, peers.length - 1);
-      return files.map((file, at) => ({ seen: seen[at] ?? {}, load: loads.get(file) ?? assert.fail() }));
+      return wanted.map((file, at) => ({ seen: seen[at] ?? {}, load: loads.get(file) ?? assert.fail() }));
     };
     const plain = await visit(await open("/plain.html"), "fetch");
     const peerCount = seed % 3 === 0 ? 3 : 1;
@@ -125,16 +125,24 @@ for (const seed of SEEDS)
       }
       for (const { name, path, get } of WAYS)
         await t.test(`through ${name}, with ${count} peers`, async () => {
-          const isPatient = count > 0 && files.some(needsPunctualPeers);
-          const page = await open(path, isPatient ? 'data-patience-ms="60000"' : "");
-          await connected(page, count);
-          const shared = await visit(page, get);
-          for (const [at, file] of files.entries())
-            assertSame(file, {
-              plain: plain[at] ?? assert.fail(),
-              rivulet: shared[at] ?? assert.fail(),
-              canPeersHelp: count > 0 && file.isHeld && file.request.url === file.path,
-            });
+          // Patience also rounds a small range up to whole pieces, so the other files get a visit without it.
+          const punctual = count > 0 ? files.filter(needsPunctualPeers) : [];
+          const others = files.filter((file) => !punctual.includes(file));
+          for (const [wanted, attributes] of [
+            [others, ""],
+            [punctual, 'data-patience-ms="60000"'],
+          ] as const) {
+            if (wanted.length === 0) continue;
+            const page = await open(path, attributes);
+            await connected(page, count);
+            const shared = await visit(page, get, wanted);
+            for (const [at, file] of wanted.entries())
+              assertSame(file, {
+                plain: plain[files.indexOf(file)] ?? assert.fail(),
+                rivulet: shared[at] ?? assert.fail(),
+                canPeersHelp: count > 0 && file.isHeld && file.request.url === file.path,
+              });
+          }
         });
     }
   });
