@@ -4,6 +4,7 @@ import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { RivuletError } from "../../packages/sdk/src/base/errors.ts";
 import { buildManifest } from "../../packages/sdk/src/cli/manifest-builder.ts";
+import { modifiedNow } from "../../test/support/static-files.ts";
 import { startTestOrigin, type TestOrigin, type TestOriginOptions } from "../../test/support/test-origin.ts";
 import { readCertificate, selfSignedCertificate } from "./device/certificate.ts";
 import { type Gateway, openGateway } from "./device/gateway.ts";
@@ -177,7 +178,8 @@ async function addManifest(
   exclude: readonly string[],
 ): Promise<void> {
   const built = await buildManifest({ directory, exclude });
-  files.set(`${folder}rivulet.json`, new TextEncoder().encode(built.text));
+  // A first start has just drawn the gallery, and pages do not share a file that is newer than its manifest.
+  files.set(`${folder}rivulet.json`, modifiedNow(new TextEncoder().encode(built.text)));
 }
 
 async function admitDevices({ host, tls }: DeviceAccess, origin: TestOrigin): Promise<Gateway> {

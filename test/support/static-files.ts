@@ -97,11 +97,19 @@ function inMemory(path: string, bytes: Uint8Array): OpenFile {
     sizeBytes: bytes.byteLength,
     mediaType: contentTypeOf(path),
     etag,
-    lastModified: STARTED,
+    lastModified: dates.get(bytes) ?? STARTED,
     async *read(start, end, blockBytes) {
       for (let at = start; at < end; at += blockBytes)
         yield bytes.subarray(at, Math.min(end, at + blockBytes));
     },
     close: () => Promise.resolve(),
   };
+}
+
+const dates = new WeakMap<Uint8Array, Date>();
+
+/** These bytes are served with the current time as their `Last-Modified`, instead of the start of the process. */
+export function modifiedNow(bytes: Uint8Array): Uint8Array {
+  dates.set(bytes, new Date());
+  return bytes;
 }
