@@ -8,7 +8,7 @@ import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/
 import { JUNK } from "../../support/platform/dial-packets.ts";
 import { serverlessPage, startSuperPeer } from "../../support/super-peer.ts";
 
-const PACKETS = 200_000;
+const PACKETS = 1_000_000;
 /** They fit into a socket's buffer. */
 const AT_ONCE = 100;
 const COLLECTOR = new URL("../../support/cli/collect-garbage.mjs", import.meta.url).href;
