@@ -96,12 +96,18 @@ async function play(
     },
     (n) => send([`${n}.ts?${"a=1&".repeat(1900)}`]),
   ];
+  /** The segment's number and the fault's index, of each so far. */
+  const history: string[] = [];
   /** Time passes only while the service waits for a file. */
   const until = (isDone: () => unknown) =>
-    waitFor(() => isDone() || void (clock.nextInMs <= 50 && clock.pass(50)));
+    waitFor(() => isDone() || void (clock.nextInMs <= 50 && clock.pass(50))).catch(() =>
+      assert.fail(`Stuck: ${JSON.stringify({ history, nextTimerInMs: clock.nextInMs, ...service.load() })}`),
+    );
   const misbehave = async (n: number) => {
     let isDone = false;
-    void Promise.resolve(pick(...faults)(n)).then(() => (isDone = true));
+    const fault = pick(...faults);
+    history.push(`${n}:${faults.indexOf(fault)}`);
+    void Promise.resolve(fault(n)).then(() => (isDone = true));
     // Its own requests may be stuck behind each other.
     await until(() => isDone || service.load().fetchesWaiting > 0);
   };
