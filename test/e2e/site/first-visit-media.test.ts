@@ -60,13 +60,14 @@ async function visitBesidePeer(
   const { size } = statSync(join(site.folder, path));
   const connected = deferred();
   const afterConnection = Object.assign(new Pace(0, undefined), { held: connected.promise });
-  // A player that has loaded only metadata resumes anywhere in the first MiB.
   let lastStart = MIB - 1;
   site.setPace(path, (request) => {
     if (isProbe(request)) return undefined;
     const isAtEnd = startOf(request) > size - END_BYTES;
     // From an index at the end, a player may also seek back to the byte after it.
-    if (isAtEnd) lastStart = MIB;
+    if (isAtEnd) lastStart = Math.max(lastStart, MIB);
+    // A player that has loaded only metadata resumes in the first MiB. As after any seek, the origin sends the next MiB.
+    if (startOf(request) < MIB) lastStart = Math.max(lastStart, startOf(request) + MIB - 1);
     return isAtEnd || startOf(request) <= lastStart ? afterConnection : HELD;
   });
   const page = await site.visit("/index.html");
