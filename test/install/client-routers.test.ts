@@ -5,11 +5,11 @@ import type { BrowserContext, Page } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
 import { shareChromium } from "#test/support/chromium.ts";
 import { runCli } from "#test/support/cli/run-cli.ts";
-import { holdResponses } from "#test/support/hold-responses.ts";
 import { projectWith, typeIn } from "#test/support/project.ts";
 import { PHOTO } from "#test/support/quick-start.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+import { withhold } from "#test/support/withhold.ts";
 
 const IMAGES = ["alps.jpg", "coast.jpg", "dunes.jpg"];
 const PACKAGES = [
@@ -90,7 +90,8 @@ test("on a static build of SvelteKit, the next route's images come from a peer",
     [],
     "a lone visitor loads no route table",
   );
-  holdResponses(origin, ...paths);
+  // The Service Worker confirms a stored file by its first byte.
+  withhold(origin, (path, _start, { range }) => paths.includes(path) && range !== "bytes=0-0");
   const page = await visit();
   await waitFor(
     () => page.evaluate(`${JSON.stringify(paths)}.every((path) => stored.includes(origin + path))`),

@@ -3,6 +3,7 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { read } from "#test/docs/pages.ts";
+import { withoutTimeLimits } from "#test/e2e/site/support/time-limits.ts";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { INSTALL, projectWith, typeIn } from "#test/support/project.ts";
@@ -79,7 +80,9 @@ test("after an install from a git URL of the last commit", async (t) => {
     await reader.type(`${README_COPY}\n${prepare}`);
     await reader.run(`${README_SERVE}\n${server}`);
     const load = async () => {
-      const { page, complaints } = await visit(step, reader.url);
+      const { page, complaints } = await visit(step, "about:blank");
+      await withoutTimeLimits(page);
+      await page.goto(reader.url);
       await page.waitForFunction('document.body.innerText.includes("Loaded 20000000 bytes")');
       assert.deepEqual(complaints(), []);
     };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { assertLightApp, openAppStage, plainBytes } from "#test/e2e/players/support/app-stage.ts";
 import { exampleOf, PEERS_MODULE } from "#test/e2e/players/support/cdn-stage.ts";
 import { freePort } from "#test/support/free-port.ts";
@@ -27,30 +27,33 @@ const FILE_PAGE = `"use client";
 const videoPage = (player: string) => `import { VideoPlayer } from "../../${player}";
   export default () => <VideoPlayer src="https://cdn.example/video/master.m3u8" />;`;
 
-test("an app that Next.js renders on the server", async (t) => {
-  const [fileStage, videoStage] = [await openFileStage(t), await openAppStage(t)];
+/** Builds and serves an app, and returns its URL. Each test has its own, because an app's pages share chunks. */
+async function serve(t: TestContext, files: Readonly<Record<string, string>>): Promise<string> {
   const folder = await projectWith(t, [(await release()).sdk, ...PACKAGES], {
-    "app.js": fileApp(fileStage),
-    "peers.js": videoStage.local(PEERS_MODULE),
-    "VideoPlayer.jsx": `"use client";\n${PLAYER}`,
-    "PlainPlayer.jsx": `"use client";\n${PLAIN_PLAYER}`,
     "app/layout.js": "export default ({ children }) => <html><body>{children}</body></html>;",
-    "app/page.js": FILE_PAGE,
-    "app/watch/page.js": videoStage.local(videoPage("VideoPlayer.jsx")),
-    "app/plain/page.js": videoStage.local(videoPage("PlainPlayer.jsx")),
+    ...files,
   });
   assert.doesNotMatch(await typeIn(folder, "npx next build"), /\[rivulet\]|warning/i);
-  assert.equal(fileStage.origin.log.requests("/rivulet.json").length, 0);
   const port = await freePort();
   await keepRunning(t, folder, `npx next start -H 127.0.0.1 -p ${port}`, /Ready/);
-  const url = `http://127.0.0.1:${port}`;
+  return `http://127.0.0.1:${port}`;
+}
 
-  await t.test("fetches from peers and shares files", (step) => assertMainJob(step, fileStage, `${url}/`));
+test("an app that Next.js renders on the server fetches from peers and shares files", async (t) => {
+  const stage = await openFileStage(t);
+  const url = await serve(t, { "app.js": fileApp(stage), "app/page.js": FILE_PAGE });
+  assert.equal(stage.origin.log.requests("/rivulet.json").length, 0);
+  await assertMainJob(t, stage, `${url}/`);
+});
 
-  await t.test(
-    "loads the React component's engine only for a peer, and runs it in a worker",
-    async (step) => {
-      await assertLightApp(step, videoStage, `${url}/watch`, await plainBytes(videoStage, `${url}/plain`));
-    },
-  );
+test("the React component, rendered by Next.js, loads its engine only for a peer, and runs it in a worker", async (t) => {
+  const stage = await openAppStage(t);
+  const url = await serve(t, {
+    "peers.js": stage.local(PEERS_MODULE),
+    "VideoPlayer.jsx": `"use client";\n${PLAYER}`,
+    "PlainPlayer.jsx": `"use client";\n${PLAIN_PLAYER}`,
+    "app/watch/page.js": stage.local(videoPage("VideoPlayer.jsx")),
+    "app/plain/page.js": stage.local(videoPage("PlainPlayer.jsx")),
+  });
+  await assertLightApp(t, stage, `${url}/watch`, await plainBytes(stage, `${url}/plain`));
 });
