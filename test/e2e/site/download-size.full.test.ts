@@ -19,7 +19,7 @@ import { withoutTimeLimits } from "./support/time-limits.ts";
 import { controlled, text } from "./support/worker-page.ts";
 
 const dist = fileURLToPath(new URL("../../../packages/sdk/dist/", import.meta.url));
-const SIZE_MIB = 768;
+const SIZE_MIB = 2048;
 const QUOTA_BYTES = (SIZE_MIB / 4) * MIB;
 const SECONDS = 600;
 
@@ -101,7 +101,7 @@ test("a download of four times the store's quota takes flat memory, outlives its
   );
   const [first = 0] = samples;
   assert.ok(Math.max(...samples) - first < SIZE_MIB / 5, "memory grows with the download");
-  assert.ok(Math.max(...samples) - before < SIZE_MIB / 2, "the download takes too much memory");
+  assert.ok(Math.max(...samples) - before < SIZE_MIB / 3, "the download takes too much memory");
 
   origin.log.reset();
   await page.goto(`${origin.url}/page.html`);
