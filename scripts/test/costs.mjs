@@ -1,6 +1,7 @@
 // The time that each test file took: recorded by the test processes, and printed by the runner.
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { canMeasureCpu } from "./cpu-meter.mjs";
 
 const LIST = "costs.jsonl";
 const DEAREST = 20;
@@ -11,6 +12,15 @@ const DEAREST = 20;
  */
 export function recordCost(folder, cost) {
   appendFileSync(join(folder, LIST), `${JSON.stringify(cost)}\n`);
+}
+
+/**
+ * @param {number} seconds
+ * @param {number} cpuSeconds
+ */
+export function timeColumns(seconds, cpuSeconds) {
+  const column = (value) => `${value.toFixed(1).padStart(7)} s`;
+  return column(seconds) + (canMeasureCpu ? ` ${column(cpuSeconds)} CPU` : "");
 }
 
 /**
@@ -25,10 +35,9 @@ export function dearestFiles(folder, isWhole) {
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line));
-  const column = (seconds) => `${seconds.toFixed(1).padStart(7)} s`;
   const rows = costs
     .sort((a, b) => b.cpuSeconds - a.cpuSeconds)
     .slice(0, isWhole ? undefined : DEAREST)
-    .map(({ file, cpuSeconds, seconds }) => `${column(seconds)} ${column(cpuSeconds)} CPU  ${file}\n`);
+    .map(({ file, cpuSeconds, seconds }) => `${timeColumns(seconds, cpuSeconds)}  ${file}\n`);
   return `\nTest files, by CPU time:\n${rows.join("")}\n`;
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { SetupError } from "../setup/download.mjs";
 import { ensureBuilt, ensureInstalled } from "../setup/ensure.mjs";
 import { endAll, runChild } from "./child.mjs";
-import { dearestFiles } from "./costs.mjs";
+import { dearestFiles, timeColumns } from "./costs.mjs";
 import { canMeasureCpu, startCpuMeter } from "./cpu-meter.mjs";
 import { findTests } from "./files.mjs";
 import { prepareTests } from "./prepare.mjs";
@@ -142,8 +142,7 @@ function countsOf(status, output) {
 }
 
 function times(since, cpuSeconds) {
-  const column = (seconds) => `${seconds.toFixed(1).padStart(7)} s`;
-  return column((performance.now() - since) / 1000) + (canMeasureCpu ? ` ${column(cpuSeconds)} CPU` : "");
+  return timeColumns((performance.now() - since) / 1000, cpuSeconds);
 }
 
 function readArguments(args) {
