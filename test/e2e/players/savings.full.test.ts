@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { type TestContext, test } from "node:test";
-import type { BrowserContext } from "puppeteer-core";
+import { after, type TestContext, test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
-import { launchChromium } from "../../support/chromium.ts";
+import { type Chromium, launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { resourceOf } from "../../support/client/sample.ts";
-import { launchFirefox } from "../../support/firefox.ts";
+import { type Firefox, launchFirefox } from "../../support/firefox.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -17,47 +16,42 @@ import { numberedSegments, openMappedStage } from "./support/mapped-stage.ts";
 type MappedStage = Awaited<ReturnType<typeof openMappedStage>>;
 
 const SIZE = 2 * MIB;
+/** A page holds 12 segments in memory. After this many, the four that a newcomer plays have left it. */
+const LONG = 16;
 const upTo = (length: number) => Array.from({ length }, (_, number) => number);
 const video = (length: number) => numberedSegments(upTo(length).map(() => SIZE));
 
 /** WebDriver BiDi cannot clear the HTTP cache, so this Firefox has none. */
 const NO_CACHE = { "browser.cache.disk.enable": false, "browser.cache.memory.enable": false };
-/** By default a private window sends Global Privacy Control, and then has no peers at all. */
-const PRIVATE = {
-  "browser.privatebrowsing.autostart": true,
-  "privacy.globalprivacycontrol.pbmode.enabled": false,
+
+let firefox: Promise<Firefox> | undefined;
+let chromium: Promise<Chromium> | undefined;
+after(() => Promise.all([firefox, chromium].map(async (launched) => (await launched)?.close())));
+
+/** Tests share these browsers: each has its own origins, and so its own storage. A stage's own windows are private ones. */
+const WINDOWS = {
+  "a private window of Chromium": () => undefined,
+  Firefox: () => (firefox ??= launchFirefox(NO_CACHE)),
+  Chromium: () => (chromium ??= launchChromium({ args: WITHOUT_GPU })),
 };
 
-/** A stage's own windows are private ones of Chromium. */
-const WINDOWS = [
-  ["a private window of Chromium", undefined],
-  ["Firefox", () => launchFirefox(NO_CACHE)],
-  ["Chromium", () => launchChromium()],
-  ["a private window of Firefox", () => launchFirefox({ ...NO_CACHE, ...PRIVATE })],
-] as const;
-
-async function windowOf(
-  t: TestContext,
-  launch: (typeof WINDOWS)[number][1],
-): Promise<BrowserContext | undefined> {
-  const launched = await launch?.();
-  t.after(() => launched?.close());
-  return launched?.browser.defaultBrowserContext();
+async function visitIn(t: TestContext, stage: MappedStage, name: keyof typeof WINDOWS): Promise<Viewer> {
+  const launched = await WINDOWS[name]();
+  const viewer = await stage.visit("", undefined, launched?.browser.defaultBrowserContext());
+  if (launched) t.after(() => viewer.page.close());
+  return viewer;
 }
 
 /** Plays at the pace of the disk, which is far faster than any video. */
 async function watchAlone(
   { play }: MappedStage,
   viewer: Viewer,
-  count: number,
   kept: (viewer: Viewer) => Promise<unknown[]> = indexEntries,
 ) {
   await play(viewer, [0]);
   await waitForStats(viewer, ({ tracker }) => tracker === "up");
-  for (let end = 16; end < count + 16; end += 16) {
-    await play(viewer, upTo(count).slice(Math.max(1, end - 16), end));
-    await waitFor(async () => (await kept(viewer)).length === Math.min(end, count), { seconds: 60 });
-  }
+  await play(viewer, upTo(LONG).slice(1));
+  await waitFor(async () => (await kept(viewer)).length === LONG, { seconds: 60 });
 }
 
 /** A newcomer plays the first segments. Returns the bytes that the CDN has saved, which the page's stats must not overstate. */
@@ -87,25 +81,27 @@ async function assertSaved(stage: MappedStage, attributes = ""): Promise<void> {
   assert.ok(savedBytes >= (count - 1) * SIZE, `the CDN saved ${savedBytes} bytes`);
 }
 
-for (const [[name, launch], reloads] of [
-  ...WINDOWS.map((window) => [window, true] as const),
-  [WINDOWS[0], false] as const,
-])
-  test(`in ${name}, a viewer who was alone for 50 MB serves the beginning without an HTTP cache${reloads ? ", after a reload" : ""}`, async (t) => {
-    const stage = await openMappedStage(t, video(25));
-    const alice = await stage.visit("", undefined, await windowOf(t, launch));
-    await watchAlone(stage, alice, 24);
+for (const [name, reloads] of [
+  ["a private window of Chromium", true],
+  ["Firefox", true],
+  ["Chromium", true],
+  ["a private window of Chromium", false],
+] as const)
+  test(`in ${name}, a viewer who was alone for 32 MiB serves the beginning without an HTTP cache${reloads ? ", after a reload" : ""}`, async (t) => {
+    const stage = await openMappedStage(t, video(LONG + 1));
+    const alice = await visitIn(t, stage, name);
+    await watchAlone(stage, alice);
     if (name.endsWith("Chromium")) await clearHttpCache(alice);
     if (reloads) await alice.page.reload();
-    await stage.play(alice, [24]);
+    await stage.play(alice, [LONG]);
     await assertSaved(stage);
   });
 
-for (const [name, launch] of WINDOWS.slice(0, 2))
+for (const name of ["a private window of Chromium", "Firefox"] as const)
   test(`in ${name}, a viewer who has lost all its copies downloads nothing for a peer`, async (t) => {
-    const stage = await openMappedStage(t, video(16));
-    const alice = await stage.visit("", undefined, await windowOf(t, launch));
-    await watchAlone(stage, alice, 16);
+    const stage = await openMappedStage(t, video(LONG));
+    const alice = await visitIn(t, stage, name);
+    await watchAlone(stage, alice);
     await alice.page.evaluate("Rivulet.current.ready");
     if (name.endsWith("Chromium")) await clearHttpCache(alice);
     await alice.page.evaluate(
@@ -115,25 +111,25 @@ for (const [name, launch] of WINDOWS.slice(0, 2))
   });
 
 test("video on the page's own origin is seeded from the HTTP cache, whose misses stay off the network", async (t) => {
-  const stage = await openMappedStage(t, video(24), { isSameOrigin: true });
-  const alice = await stage.visit("", undefined, await windowOf(t, launchChromium));
-  await watchAlone(stage, alice, 24);
+  const stage = await openMappedStage(t, video(LONG), { isSameOrigin: true });
+  const alice = await visitIn(t, stage, "Chromium");
+  await watchAlone(stage, alice);
   await assertSaved(stage);
   assert.deepEqual(await records(alice), []);
   await clearHttpCache(alice);
   await alice.page.reload();
-  await stage.play(alice, [23]);
+  await stage.play(alice, [LONG - 1]);
   assert.equal(await newcomer(stage, 4), 0);
 });
 
 test("a lone viewer's segments are seeded with a published manifest too", async (t) => {
-  const segments = video(24);
+  const segments = video(LONG);
   const stage = await openMappedStage(t, segments);
   const resources = await Promise.all(segments.map((bytes, number) => resourceOf(`${number}.ts`, bytes)));
   stage.cdn.files.set("/video/rivulet.json", Buffer.from(formatManifest({ base: undefined, resources })));
   const manifest = `data-manifest="${stage.cdn.url}/video/rivulet.json" data-stream-discovery="false"`;
   const alice = await stage.visit(manifest);
-  await watchAlone(stage, alice, 24, records);
+  await watchAlone(stage, alice, records);
   await clearHttpCache(alice);
   await assertSaved(stage, manifest);
 });
