@@ -5,7 +5,6 @@ import { fileURLToPath } from "node:url";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
-import { waitFor } from "../../support/wait-for.ts";
 import { complaints, openCdnStage, watch, withoutEnding } from "./support/cdn-stage.ts";
 import { endingBytes, longFiles, longPlaylists } from "./support/long-video.ts";
 import { untilReceived } from "./support/peer-bytes.ts";
@@ -13,10 +12,9 @@ import { untilReceived } from "./support/peer-bytes.ts";
 const ROOT = new URL("../../../", import.meta.url);
 const [TAGS = ""] = /(<script src=.*\n)+/.exec(readFileSync(new URL("docs/video.md", ROOT), "utf8")) ?? [];
 const TITLES = 1000;
-const MIB = 2 ** 20;
 
 /** The set-up of docs/video.md, for a CDN with 1,000 titles and no manifest. */
-async function openCatalogue(t: TestContext) {
+async function openCatalogue(t: TestContext, segments?: number) {
   const stage = await openCdnStage(t, { mounts: {}, files: {}, playlists: {} });
   const { origin: cdn, site } = stage;
   site.files.set(
@@ -25,19 +23,23 @@ async function openCatalogue(t: TestContext) {
   );
   // Without a mapping, the service pauses a title after five late downloads, which a busy machine brings about.
   const server = await runningServer(t, { originMap: [`${cdn.url}/titles/=${cdn.url}/titles/`] });
-  const media = Object.entries(longFiles());
-  const playlists = Object.entries(longPlaylists()).map(([name, text]) => [name, Buffer.from(text)] as const);
+  const media = Object.entries(longFiles(segments));
+  const playlists = Object.entries(longPlaylists(segments)).map(
+    ([name, text]) => [name, Buffer.from(text)] as const,
+  );
   for (let title = 0; title < TITLES; title++)
     for (const [name, bytes] of [...media, ...playlists]) cdn.files.set(`/titles/${title}/${name}`, bytes);
-  const play = ({ page }: Viewer, title: number) => {
-    // An MP4 `free` box gives each title its own bytes.
+  /** Returns the title's folder. An MP4 `free` box gives each title its own bytes. */
+  const publish = (title: number) => {
     const box = Buffer.from(`\0\0\0\x0cfree${String(title).padStart(4)}`);
     for (const [name, bytes] of media) cdn.files.set(`/titles/${title}/${name}`, Buffer.concat([bytes, box]));
-    return page.evaluate(`hls.loadSource("${cdn.url}/titles/${title}/master.m3u8")`);
+    return `${cdn.url}/titles/${title}`;
   };
   return {
     cdn,
-    play,
+    publish,
+    play: ({ page }: Viewer, title: number) =>
+      page.evaluate(`hls.loadSource("${publish(title)}/master.m3u8")`),
     titleBytes: media.reduce((sum, [, bytes]) => sum + bytes.byteLength, 0),
     /** The requests of the manifest service. */
     fetched: () =>
@@ -80,34 +82,48 @@ test("one tag serves a catalogue, and the service hashes only the title that two
 });
 
 test("50 changes of source leave a viewer's memory flat", async (t) => {
-  const { open, play } = await openCatalogue(t);
+  const segments = 4;
+  const { open, publish } = await openCatalogue(t, segments);
   const inPage = 'data-engine-worker="off"';
-  const viewers = [await open(inPage), await open(inPage)] as const;
-  for (const { page } of viewers) await page.evaluate("hls.config.maxMaxBufferLength = 8");
+  const [seeder, viewer] = [await open(inPage), await open(inPage)];
+  const names = Object.keys(longFiles(segments)).filter((name) => name.endsWith(".m4s"));
   const playTitles = async (from: number, to: number) => {
-    for (let title = from; title < to; title++)
-      for (const viewer of viewers) {
-        const before = await receivedBytes(viewer);
-        await play(viewer, title);
-        await waitFor(async () => (await receivedBytes(viewer)) > before + MIB / 2);
-      }
-    return objectBytesOf(viewers[1]);
+    for (let title = from; title < to; title++) {
+      const folder = publish(title);
+      await fetchTitle(seeder, folder, names);
+      await loadTitle(viewer, folder, segments);
+    }
+    return objectBytesOf(viewer);
   };
   // The page keeps up to 16 titles.
   const before = await playTitles(0, 20);
   const after = await playTitles(20, 70);
   t.diagnostic(`objects: ${before} bytes after 20 titles, ${after} after 70`);
-  assert.ok((await stats(viewers[1])).peerBytes > 0);
+  assert.ok((await stats(viewer)).peerBytes > 0);
   // The store's index grows with each piece, up to the quota.
   assert.ok(after < before * 1.25, `${before} bytes grew to ${after}`);
 });
 
-/** Added up in the page, because its stats list every segment of 16 titles. */
-function receivedBytes({ page }: Viewer): Promise<number> {
-  return page.evaluate(`{
-    const { originBytes, peerBytes, storeBytes } = Rivulet.current.stats;
-    originBytes + peerBytes + storeBytes;
-  }`) as Promise<number>;
+/** Requests segments as a player does, which costs far less than a player. */
+async function fetchTitle({ page }: Viewer, folder: string, names: readonly string[]): Promise<void> {
+  const playback = JSON.stringify({ dueInMs: 0, playlist: `${folder}/master.m3u8` });
+  await page.evaluate(`(async () => {
+    for (const name of ${JSON.stringify(names)})
+      await (await Rivulet.current.fetch("${folder}/" + name, { playback: ${playback} })).arrayBuffer();
+  })()`);
+}
+
+/** Changes the player's source, and waits for the last video segment. */
+async function loadTitle({ page }: Viewer, folder: string, segments: number): Promise<void> {
+  await page.evaluate(`new Promise((resolve) => {
+    const onLoaded = (_, { frag }) => {
+      if (frag.url !== "${folder}/video-${segments}.m4s") return;
+      hls.off(Hls.Events.FRAG_LOADED, onLoaded);
+      resolve();
+    };
+    hls.on(Hls.Events.FRAG_LOADED, onLoaded);
+    hls.loadSource("${folder}/master.m3u8");
+  })`);
 }
 
 /** The heap without compiled code, which grows as functions get hot, and the piece cache, which `memoryBytes` limits. */
