@@ -17,7 +17,10 @@ const SETTLE_MS = 2000;
 async function saveCard({ page, context }: DemoPage, name: string): Promise<void> {
   await page.setViewport({ ...CARD, height: CARD.height + HEAD_PIXELS });
   for (const value of ["light", "dark"]) {
-    await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
+    await page.emulateMediaFeatures([
+      { name: "prefers-color-scheme", value },
+      { name: "prefers-reduced-motion", value: "no-preference" },
+    ]);
     await page.evaluate(() => scrollTo(0, 0));
     await sleep(SETTLE_MS);
     const clip = { ...CARD, x: 0, y: HEAD_PIXELS, scale: 2 / 3 };

@@ -3,8 +3,9 @@ import type { BrowserContext, Page } from "puppeteer-core";
 import { VIEWER_ARGS } from "#demo/server/run-viewers.ts";
 import type { Site, SiteOptions } from "#demo/server/site.ts";
 import { otherViewerUrl } from "#demo/src/panel/actions.ts";
-import { launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
+import { launchChromium } from "../../support/chromium.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { CHEAP_DRAWING } from "./cheap-drawing.ts";
 import { startSmallSite } from "./small-site.ts";
 
 const DESKTOP = { width: 1280, height: 900 };
@@ -20,7 +21,7 @@ export interface DemoStage {
 /** The channel repeats its recording: what is tested here must not depend on an ffmpeg. */
 export async function openDemo(options: Partial<SiteOptions> = {}): Promise<DemoStage> {
   const site = await startSmallSite({ channel: { ffmpeg: undefined }, ...options });
-  const chromium = await launchChromium({ args: [...VIEWER_ARGS, ...WITHOUT_GPU] });
+  const chromium = await launchChromium({ args: [...VIEWER_ARGS, ...CHEAP_DRAWING] });
   return {
     site,
     async open(path, visitor, name) {

@@ -1,15 +1,16 @@
 import type { CDPSession, Page } from "puppeteer-core";
 import type { Site } from "#demo/server/site.ts";
-import { IN_PARALLEL, launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
+import { IN_PARALLEL, launchChromium } from "../../support/chromium.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { CHEAP_DRAWING } from "./cheap-drawing.ts";
 import { leaveOneRendition } from "./clip.ts";
 import { startSmallSite } from "./small-site.ts";
 
 const ARGS = [
   ...IN_PARALLEL,
-  ...WITHOUT_GPU,
+  ...CHEAP_DRAWING,
   "--autoplay-policy=document-user-activation-required",
-  "--use-fake-device-for-media-stream",
+  "--use-fake-device-for-media-stream=fps=5",
   "--use-fake-ui-for-media-stream",
 ];
 

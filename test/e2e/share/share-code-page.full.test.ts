@@ -13,7 +13,7 @@ const TEXT = "Read aloud. ".repeat(5000);
 describe("a short code on the share page", { timeout: 600_000 }, () => {
   let demo: DemoStage;
   before(async () => {
-    demo = await openDemo();
+    demo = await openDemo({ channel: undefined });
   });
   after(() => demo?.close());
 

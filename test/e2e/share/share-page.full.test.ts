@@ -21,7 +21,7 @@ import {
 let demo: DemoStage;
 let disk: TestFolder;
 before(async () => {
-  demo = await openDemo();
+  demo = await openDemo({ channel: undefined });
   disk = await TestFolder.make();
 });
 after(async () => {

@@ -46,6 +46,7 @@ export async function visit(t: TestContext, url: string) {
   const context = await chromium.browser.createBrowserContext();
   contexts.push(context);
   const page = await context.newPage();
+  await page.emulateMediaFeatures([{ name: "prefers-reduced-motion", value: "reduce" }]);
   const downloads = plant(t);
   await (await page.createCDPSession()).send("Browser.setDownloadBehavior", {
     behavior: "allow",
