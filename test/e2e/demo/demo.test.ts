@@ -1,20 +1,32 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { describe, it } from "node:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it, type TestContext } from "node:test";
 import type { WriteStream } from "node:tty";
 import { fileURLToPath } from "node:url";
 import { readOptions } from "#demo/server/options.ts";
 import { runViewers } from "#demo/server/run-viewers.ts";
 import type { Site } from "#demo/server/site.ts";
 import { Terminal } from "#demo/server/terminal.ts";
+import { quoted } from "#sdk/cli/printed-command.ts";
 import { program } from "../../../scripts/setup/programs.mjs";
+import { CHEAP_DRAWING } from "../../demo/support/cheap-drawing.ts";
 import { leaveClipToPeers, leaveOneRendition } from "../../demo/support/clip.ts";
 import { smallGallery, startSmallSite } from "../../demo/support/small-site.ts";
+import { plant } from "../../support/cli/run-cli.ts";
 import { fullTest } from "../../support/full.ts";
 import { withhold } from "../../support/withhold.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
+
+/** A `CHROME_PATH` that starts this browser with arguments that save CPU time. */
+function cheapBrowser(t: TestContext, path: string): string {
+  const script = join(plant(t), "chromium");
+  writeFileSync(script, `#!/bin/sh\nexec ${quoted(path)} ${CHEAP_DRAWING.join(" ")} "$@"\n`, { mode: 0o755 });
+  return script;
+}
 
 /** Runs `npm start` with these arguments, as a person without a desktop would, and ends it once it said `enough`. */
 async function start(
@@ -25,10 +37,9 @@ async function start(
   // Tests must not depend on an ffmpeg: the live channel repeats its recording.
   const env = {
     ...process.env,
-    ...variables,
     FFMPEG_PATH: "/dev/null",
-    CHROME_PATH: program("chromium"),
     RIVULET_DEMO_GENERATED: await smallGallery(),
+    ...variables,
   };
   const child = spawn(process.execPath, ["scripts/start.mjs", ...args], { cwd: root, env });
   let output = "";
@@ -48,7 +59,12 @@ function copies(output: string): number {
 }
 
 /** Does what `npm start -- --viewers 2` does, but in this process, where a test can hold the origin. */
-async function showTwoViewers(site: Site, page: string): Promise<string> {
+async function showTwoViewers(t: TestContext, site: Site, page: string): Promise<string> {
+  const { env } = process;
+  process.env = { ...env, CHROME_PATH: cheapBrowser(t, program("chromium-headless-shell")) };
+  t.after(() => {
+    process.env = env;
+  });
   const lines: string[] = [];
   const code = await runViewers({
     site,
@@ -83,8 +99,9 @@ function holdUntilConnected(site: Site, host: string): void {
 }
 
 describe("npm start", () => {
-  fullTest("shows a viewer of the gallery, and ends by itself", async () => {
-    const { code, output } = await start(["--viewers", "1"]);
+  fullTest("shows a viewer of the gallery, and ends by itself", async (t) => {
+    const CHROME_PATH = cheapBrowser(t, program("chromium"));
+    const { code, output } = await start(["--viewers", "1"], undefined, { CHROME_PATH });
     assert.equal(code, 0, output);
     assert.equal(copies(output), 1, output);
   });
@@ -97,7 +114,7 @@ describe("npm start", () => {
       const isFile = path.startsWith(site.folders.gallery) && !path.endsWith(".json");
       return isFile && range !== "bytes=0-0" && String(host).startsWith("viewer-2.");
     });
-    const output = await showTwoViewers(site, "gallery");
+    const output = await showTwoViewers(t, site, "gallery");
     assert.equal(copies(output), 1, output);
   });
 
@@ -124,12 +141,13 @@ describe("npm start", () => {
     t.after(() => site.close());
     leaveOneRendition(site);
     holdUntilConnected(site, "viewer-2.localhost");
-    const output = await showTwoViewers(site, "video");
+    const output = await showTwoViewers(t, site, "video");
     assert.ok(copies(output) <= 1.2, output);
   });
 
-  fullTest("puts the channel on air for viewers of the live page", async () => {
-    const { output } = await start(["--viewers", "1", "--page", "live"], /Live +streaming/);
+  fullTest("puts the channel on air for viewers of the live page", async (t) => {
+    const CHROME_PATH = cheapBrowser(t, program("chromium-headless-shell"));
+    const { output } = await start(["--viewers", "1", "--page", "live"], /Live +streaming/, { CHROME_PATH });
     assert.match(output, /Live +streaming/);
   });
 
