@@ -63,6 +63,13 @@ export async function assertShared(demo: DemoStage, first: DemoPage, nameOf: Seg
   const second = await demo.open("/video.html", undefined, "2");
   await second.connected();
   release();
+  // Video.js buffers only 30 s ahead, so it has to play on once it has the sixth segment.
+  const hasSixth = () =>
+    second.page.$eval("video", ({ buffered }) => buffered.length > 0 && buffered.end(0) > 26);
+  await second.until(hasSixth, Boolean);
+  await second.page.$eval("video", (video) => {
+    video.playbackRate = 1;
+  });
   await second.complete();
   await second.until(() => second.peerBytes(), Boolean);
   assert.deepEqual([...first.errors, ...second.errors], []);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { RECIPE_PORTS } from "#demo/server/video/recipe.ts";
@@ -34,6 +35,9 @@ const DASH = "-seg_duration 4 -f dash";
 /** Runs `npm start` in the user's folder, and ends it once it has said `enough`. `left`: its temporary videos. */
 async function npmStart(t: TestContext, cwd: string, video: string, enough = /Stop: Ctrl-C/) {
   const temp = plant(t);
+  // Without its cache, tsx compiles the server again.
+  for (const name of readdirSync(tmpdir()))
+    if (name.startsWith("tsx-")) symlinkSync(join(tmpdir(), name), join(temp, name));
   const args = ["--silent", "--prefix", root, "start", "--", "--port", "0", "--video", video];
   const child = spawn("npm", args, {
     cwd,
@@ -163,17 +167,20 @@ async function followRecipe(t: TestContext, viewer: DemoPage, nameOf: SegmentNam
 
   const open = async (script?: string) => {
     const { page } = await visit(t, `http://localhost:${ports.page}/`, script);
-    return (condition: string) =>
+    const sees = (condition: string) =>
       waitFor(() => page.evaluate(condition), { seconds: 60, otherwise: condition });
+    return { sees, pause: () => page.$eval("video", (video) => video.pause()) };
   };
   const buffered =
     "(({ buffered }) => buffered.length > 0 && buffered.end(0) > 28)(document.querySelector('video'))";
-  await (await open())(buffered);
+  const first = await open();
+  await first.sees(buffered);
+  await first.pause();
   const release = leaveToPeers(cdn, "/", nameOf);
-  const secondSees = await open(SLOW_MOTION);
-  await secondSees("Rivulet.current.stats.peers.length > 0");
+  const second = await open(SLOW_MOTION);
+  await second.sees("Rivulet.current.stats.peers.length > 0");
   release();
-  await secondSees(buffered);
+  await second.sees(buffered);
 }
 
 for (const [name, options] of [
