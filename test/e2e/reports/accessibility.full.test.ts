@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import axe from "axe-core";
 import type { Page } from "puppeteer-core";
 import { openDemo } from "#test/demo/support/demo-stage.ts";
+import { axeFindings } from "#test/support/pages/axe.ts";
 import { openStage, type Stage } from "#test/support/pages/stage.ts";
 import { fetchAll } from "#test/support/pages/visit.ts";
 import { identity } from "#test/support/signaling/identities.ts";
@@ -15,24 +15,8 @@ before(async () => {
 });
 after(() => stage.close());
 
-/** On a phone and a desktop, light and dark. */
 async function findings(page: Page, view: string): Promise<string[]> {
-  const found: string[] = [];
-  await page.evaluate(axe.source);
-  for (const width of [360, 1200])
-    for (const scheme of ["light", "dark"]) {
-      await page.setViewport({ width, height: 900 });
-      await page.emulateMediaFeatures([
-        { name: "prefers-color-scheme", value: scheme },
-        { name: "prefers-reduced-motion", value: "reduce" },
-      ]);
-      const { violations } = (await page.evaluate("axe.run()")) as axe.AxeResults;
-      for (const { id, nodes } of violations)
-        found.push(
-          `${view}, ${width} px, ${scheme}: ${id} at ${nodes.map(({ target }) => target).join("; ")}`,
-        );
-    }
-  return found;
+  return (await axeFindings(page)).map((finding) => `${view}, ${finding}`);
 }
 
 test("axe finds nothing in any view of the status page", async (t) => {

@@ -3,11 +3,11 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import type axe from "axe-core";
 import type { Page } from "puppeteer-core";
 import decodeQR from "qr/decode.js";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
 import { fullTest } from "../../support/full.ts";
+import { axeFindings } from "../../support/pages/axe.ts";
 import {
   chooseFiles,
   click,
@@ -87,25 +87,10 @@ fullTest("a file goes from Chromium to Firefox, with the script on another origi
   assert.deepEqual(await receiveInFirefox(t, link, { name: NAME, sizeBytes: BYTES.length }), BYTES);
 });
 
-/** On a phone and a desktop, light and dark. */
-async function findings(page: Page): Promise<string[]> {
-  const found: string[] = [];
-  if (await page.evaluate(() => !("axe" in window)))
-    await page.evaluate((await import("axe-core")).default.source);
-  for (const width of [360, 1200])
-    for (const scheme of ["light", "dark"]) {
-      await page.setViewport({ width, height: 900 });
-      await page.emulateMediaFeatures([
-        { name: "prefers-color-scheme", value: scheme },
-        { name: "prefers-reduced-motion", value: "reduce" },
-      ]);
-      const { violations } = (await page.evaluate("axe.run({ preload: false })")) as axe.AxeResults;
-      for (const { id, nodes } of violations)
-        found.push(`${width} px, ${scheme}: ${id} at ${nodes[0]?.html}`);
-      if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth))
-        found.push(`${width} px: too wide`);
-    }
-  return found;
+function findings(page: Page): Promise<string[]> {
+  return axeFindings(page, { preload: false }, () =>
+    page.evaluate(() => (document.documentElement.scrollWidth > innerWidth ? ["too wide"] : [])),
+  );
 }
 
 fullTest("axe finds nothing on any screen", async (t) => {
