@@ -25,6 +25,8 @@ declare const here: CallPage;
 declare const capture: typeof import("#sdk/room/call/index.ts").capture;
 
 const CROSSINGS = 10;
+/** By default the fake camera draws 30 frames a second, however few a page asks for, and pages are drawn 60 times. */
+const FEW_FRAMES = { "media.navigator.video.default_fps": 5, "layout.frame_rate": 10 };
 
 /** Waits until no byte of one kind has come during a run of packets of the other. */
 async function getsOnly(viewer: Caller, kind: string): Promise<void> {
@@ -43,7 +45,7 @@ describe("a call between Chromium and Firefox", () => {
   let firefox: Firefox;
   before(async () => {
     stage = await openCallStage();
-    firefox = await launchFirefox(FAKE_DEVICE_PREFERENCES);
+    firefox = await launchFirefox({ ...FAKE_DEVICE_PREFERENCES, ...FEW_FRAMES });
   });
   after(() => Promise.all([stage?.close(), firefox?.close()]));
 
