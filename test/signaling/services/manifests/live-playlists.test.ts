@@ -3,11 +3,13 @@ import { utimesSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { TICKET_HEADER } from "#sdk/content/segment-query.ts";
+import { settled } from "#test/support/client/sample.ts";
 import { casesOf } from "#test/support/full.ts";
 import { liveEvent, SOURCES } from "#test/support/signaling/live-event.ts";
-import { hashesIn, rightHashes, segmentBytes } from "#test/support/signaling/live-stage.ts";
+import { hashesIn, packager, rightHashes, segmentBytes } from "#test/support/signaling/live-stage.ts";
 import { mediaPlaylist } from "#test/support/signaling/manifest-stage.ts";
 import { cdn, hashOf, multivariant, titleStage } from "#test/support/signaling/title-stage.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 
 const numbered = (count: number, first = 0) => Array.from({ length: count }, (_, n) => `${first + n}.ts`);
 
@@ -193,6 +195,26 @@ test("one address causes few reads of playlists, whatever segments and playlists
   const before = origin.playlists().length;
   for (const word of words) await post(["/1.ts"], { live: true, playlist: `/${word}.m3u8` });
   assert.equal(origin.playlists().length - before, 5);
+});
+
+test("a playlist is read again if the response that a viewer shared was older than its segment", async (t) => {
+  let sendOld: (() => void) | undefined;
+  const site = await packager(t, ({ pathname }, response) => {
+    if (!pathname.endsWith("m3u8") || sendOld) return false;
+    sendOld = () => response.end(mediaPlaylist(["0.ts"]));
+    return true;
+  });
+  const { post } = await titleStage(t, [site.cdn]);
+  const ask = (name: string) =>
+    post([`/live/${name}`], { live: true, playlist: "/live/index.m3u8", viewer: name, address: name });
+  const other = ask("advert.ts");
+  await waitFor(() => sendOld);
+  site.publish("1.ts");
+  const asking = ask("1.ts");
+  await settled();
+  sendOld?.();
+  await Promise.all([other, asking]);
+  assert.equal(site.requests.filter((line) => line.includes("m3u8")).length, 2);
 });
 
 test("a viewer whom the CDN refuses while it serves others is no problem of the owner's", async (t) => {

@@ -190,7 +190,14 @@ export class LivePlaylists {
       const isOther = edges.get(likeliest)?.shapes.has(shape) && !shapes?.has(shape);
       return !isFound() && !(isOther && clock.now() - atMs < OTHER_TRACK_MS);
     };
-    const done: Promise<Failure | undefined> = this.#read(title, { ...request, segment }, isWanted)
+    let hasJoined = false;
+    const onJoined = () => {
+      hasJoined = true;
+    };
+    const read = () => this.#read(title, { ...request, segment, onJoined }, isWanted);
+    const done: Promise<Failure | undefined> = read()
+      // That response may be older than the segment.
+      .then((failure) => (!failure && hasJoined && !isFound() ? read() : failure))
       .then((failure) => {
         if (!failure && isFound()) title.proven = request;
         return failure;
@@ -206,17 +213,18 @@ export class LivePlaylists {
   /** Reads the tracks for which `isWanted` holds, the likeliest for the segment first. */
   #read(
     title: Title,
-    request: Request & { readonly segment: Pick<Wanted, "url"> },
+    request: Request & { readonly segment: Pick<Wanted, "url">; readonly onJoined?: () => void },
     isWanted: (track: string) => boolean,
   ): Promise<Failure | undefined> {
     const { reader, options, canonical } = this.#parts;
-    const { playlist, caller, segment } = request;
+    const { playlist, caller, segment, onJoined } = request;
     const reading = {
       caller,
       reader: "",
       maxAgeMs: options.manifestMaxAgeMs,
       maxRenditions: MAX_TITLE_RENDITIONS,
       isWitness: true,
+      onJoined,
       // No client can have made up a playlist that has had a segment.
       isReserved: title.proven !== undefined,
     };

@@ -20,6 +20,8 @@ export interface Reading {
   readonly recheckMs?: number;
   /** It has to show a live playlist as it is now: from an origin map if possible, and never by an earlier response or failure. */
   readonly isWitness?: boolean;
+  /** Called when it gets the response to another reading's request, which the origin may have sent before this one began. */
+  readonly onJoined?: (() => void) | undefined;
   /** See `Turn`. */
   readonly isReserved?: boolean;
 }
@@ -79,9 +81,11 @@ export class PlaylistDocuments {
     const isFresh = stored && now - stored.atMs < (stored.kind === "fixed" ? maxAgeMs : recheckMs);
     // Another fetch of this URL may be stuck in the queue.
     const running = reading.isReserved ? `reserved ${key}` : key;
+    const known =
+      (isFresh ? stored : undefined) ?? (failed && now < failed.untilMs ? failed.failure : undefined);
+    if (!known && this.#fetching.has(running)) reading.onJoined?.();
     const found =
-      (isFresh ? stored : undefined) ??
-      (failed && now < failed.untilMs ? failed.failure : undefined) ??
+      known ??
       (await shared(this.#fetching, running, () => this.#fetch(request, reading, stored?.kind === "live")));
     const admission = keyFor(key, reader);
     if (found.type !== "failed") this.#readers.set(admission, true);
