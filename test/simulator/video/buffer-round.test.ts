@@ -38,6 +38,13 @@ fullTest("seed 14: a VOD buffer fills in time although the first segment is slow
 });
 
 fullTest(
+  "seed 722499727: a VOD buffer fills in time although peers' chunks lose against the origin's on a full downlink",
+  () => {
+    fillsInTime(randomBufferPlan(722499727, false));
+  },
+);
+
+fullTest(
   "seed 44: a live buffer holds when a peer falls silent just after the origin request was cancelled for it",
   () => keepsItsMean(randomBufferPlan(44, true)),
 );

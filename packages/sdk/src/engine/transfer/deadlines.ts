@@ -91,6 +91,7 @@ export interface DueWindow {
   readonly since: number;
   /** See `Deadline`. */
   readonly peersFirstMs?: number | undefined;
+  readonly isOriginFirst?: boolean | undefined;
   readonly coalesceMs?: number | undefined;
   /** `prefetch`: not requested by the page yet, and never fetched from the origin. */
   readonly kind: "file" | "playing" | "prefetch";
@@ -148,6 +149,7 @@ export function duePieces(
       stallMs,
       hasFixedStart,
       peersFirstMs,
+      isOriginFirst,
       coalesceMs,
     } = want.deadline;
     const end = readAheadEnd(active);
@@ -170,6 +172,7 @@ export function duePieces(
       since,
       kind,
       peersFirstMs,
+      isOriginFirst,
       coalesceMs,
       ...(stream && { stream }),
     };
