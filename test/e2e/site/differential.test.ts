@@ -17,8 +17,9 @@ import { waitFor } from "../../support/wait-for.ts";
 
 /** Its peers hold a file that is worth asking them for. */
 const QUICK_SEED = 121;
-/** Site 3 once hung on a lone page's request through the Service Worker. */
-const SEEDS = isFull ? seedsOf({ pinned: [QUICK_SEED, 3], full: 8 }) : [QUICK_SEED];
+/** Site 3 once hung on a lone page's request through the Service Worker. The last two have a large compressed file that no peer has. */
+const PINNED = [QUICK_SEED, 3, 961067120, 961067124];
+const SEEDS = isFull ? seedsOf({ pinned: PINNED, full: 4 }) : [QUICK_SEED];
 /** Longer than any timeout of the store or of Chromium's cache, after which a request continues. */
 const HANGS_AFTER_SECONDS = 60;
 

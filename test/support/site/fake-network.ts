@@ -4,6 +4,7 @@ import { readRange } from "#sdk/client/responses/response.ts";
 /** A request that reached the network. */
 export interface NetworkRequest {
   readonly url: string;
+  readonly method: string;
   readonly range: string | null;
   readonly cache: string | undefined;
   /** If-None-Match. */
@@ -49,10 +50,18 @@ export function fakeNetwork(t: TestContext, bytes: Uint8Array): FakeNetwork {
   };
   t.mock.method(globalThis, "fetch", async (input: string | Request, init: RequestInit = {}) => {
     const asked = typeof input === "string" ? { url: input, headers: new Headers(init.headers) } : input;
-    const { cache, signal } = init;
+    const { cache, signal, method = "GET" } = init;
     const range = asked.headers.get("range");
     const etag = asked.headers.get("if-none-match");
-    const request = { url: asked.url, range, etag, cache, signal: signal ?? undefined, cancelled: false };
+    const request = {
+      url: asked.url,
+      method,
+      range,
+      etag,
+      cache,
+      signal: signal ?? undefined,
+      cancelled: false,
+    };
     network.requests.push(request);
     const aborted = new Promise((_, reject) =>
       signal?.addEventListener("abort", () => reject(signal.reason)),

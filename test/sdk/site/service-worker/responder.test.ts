@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { concatBytes } from "#sdk/base/bytes.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { concatBytes, MIB } from "#sdk/base/bytes.ts";
 import { planResponse } from "#sdk/client/responses/response.ts";
 import type { FetchListed } from "#sdk/page/tabs/remote-fetch.ts";
 import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
@@ -571,6 +572,39 @@ test("the whole file in response to the probe is not given up for peers", async 
   await page.flush();
   resumed.resolve();
   assert.deepEqual(await body.rest(), VIDEO_BYTES);
+  assert.deepEqual([ranges(), page.asked], [[ONE_BYTE], []]);
+});
+
+const LARGE_WASM = { sizeBytes: MIB, mediaType: "application/wasm" };
+
+test("a large file that no peer has is left to the page's own request if the origin compresses it", async (t) => {
+  const { lead, network, ask } = stage(t);
+  network.headers = { "content-encoding": "gzip" };
+  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "none" });
+  const { response } = await ask({ as: LARGE_WASM });
+  assert.equal(response.headers.get("content-encoding"), "gzip");
+  assert.deepEqual([network.requests.map(({ method }) => method), page.asked], [["HEAD", "GET"], []]);
+});
+
+test("a large file that no peer has goes to the engine if the origin does not compress it", async (t) => {
+  const { lead, network, ask } = stage(t);
+  network.headers = { "content-length": String(MIB) };
+  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "none" });
+  await bytesIn((await ask({ as: LARGE_WASM })).response);
+  assert.deepEqual([network.requests.map(({ method }) => method), page.asked.length], [["HEAD"], 1]);
+});
+
+test("the engine is not asked for a file that no peer has while the probe is slow", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  const responded = deferred();
+  Object.assign(network, { ranges: false, delay: responded.promise });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "none" });
+  const asking = ask({ as: { sizeBytes: MIB } });
+  await waitFor(() => ranges().length > 0);
+  await sleep(1200);
+  responded.resolve();
+  await asking;
+  await page.flush();
   assert.deepEqual([ranges(), page.asked], [[ONE_BYTE], []]);
 });
 

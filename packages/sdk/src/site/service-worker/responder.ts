@@ -1,5 +1,5 @@
 import { KIB, MIB } from "../../base/bytes.ts";
-import { isPrecompressed, isTransientStatus } from "../../base/http.ts";
+import { isCompressible, isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
@@ -103,7 +103,11 @@ export class Responder {
     if (!isAvailable && !this.#mayShareDownload) return this.#fromNetwork();
     const validation = this.#validation;
     const isPlaying = this.#parts.isPlayer && this.#range.start > 0;
-    return this.#fromPeers(known ? validation.revalidate(known, isPlaying) : validation.probe(), isAvailable);
+    if (known) return this.#fromPeers(validation.revalidate(known, isPlaying), isAvailable);
+    // A compressed download cannot be split among visitors. HEAD shows that, and leaves it to the page's own request.
+    const mayBeCompressed = isCompressible(this.#listed.mediaType) && !this.#request.headers.has("range");
+    const isByHead = mayBeCompressed && !isAvailable && !this.#isPatient;
+    return this.#fromPeers(isByHead ? validation.probeByHead() : validation.probe(), isAvailable);
   }
 
   get #isSmallRange(): boolean {
@@ -119,10 +123,12 @@ export class Responder {
 
   /** Whether the engine gets a file that no peer has yet, as others may want it at the same time. */
   get #mayShareDownload(): boolean {
-    const { isOptedIn, sizeBytes } = this.#listed;
-    return (
-      (isOptedIn || sizeBytes >= MIN_SHARED_BYTES || this.#leader.waitsForPeers) && this.#leader.hasPeers
-    );
+    return (this.#isPatient || this.#listed.sizeBytes >= MIN_SHARED_BYTES) && this.#leader.hasPeers;
+  }
+
+  /** The site has chosen to wait for peers, with `data-rivulet` or `patienceMs`. */
+  get #isPatient(): boolean {
+    return this.#listed.isOptedIn || this.#leader.waitsForPeers;
   }
 
   /** `validating`: the origin's headers, or its response to the page's request. */
@@ -130,7 +136,9 @@ export class Responder {
     const validated = validating.catch(failure);
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
     const isLikely = isAvailable && (this.#parts.heads.lastWasListed || this.#listed.isOptedIn);
+    // The engine would download what no peer has, and the probe may yet end in the page's own request.
     const isEarly =
+      (isAvailable || this.#isPatient) &&
       !isPrecompressed(storedUrl(this.#listed.listedUrl)) &&
       (isLikely || !(await resultWithin(SLOW_PROBE_MS, validated)));
     const early = isEarly ? this.#sources.fromStoreOrLeader(this.#range) : undefined;

@@ -61,8 +61,9 @@ export class Validation {
 
   /** For a file of which nothing is known: requests one byte. */
   async probe(): Promise<Headers | Response> {
+    // No range of a file that is stored compressed can be decoded.
+    if (this.#listed.storedBytes !== undefined) return this.probeByHead();
     const isCurrent = this.#listed.isCurrent();
-    if (this.#listed.storedBytes !== undefined) return this.#probeDecoded(isCurrent);
     const response = await this.fetch({ range: "bytes=0-0" }).catch(() => undefined);
     // One byte of a pre-compressed file cannot be decoded, which looks like a network error.
     if (!response) return fetchNetwork(this.#request);
@@ -77,8 +78,9 @@ export class Validation {
     return fetchNetwork(this.#request);
   }
 
-  /** No range of a file that is stored compressed can be decoded, so this sends HEAD. */
-  async #probeDecoded(isCurrent: Promise<boolean>): Promise<Headers | Response> {
+  /** Does not confirm a file that the origin compresses on the fly, because its length is then another. */
+  async probeByHead(): Promise<Headers | Response> {
+    const isCurrent = this.#listed.isCurrent();
     const head = await this.fetch({}, "HEAD").catch(() => undefined);
     const isListed = head && (await this.confirms(head, isCurrent));
     return isListed ? this.#accept(head.headers) : fetchNetwork(this.#request);
