@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import type { TestContext } from "node:test";
 import { plant } from "../cli/run-cli.ts";
@@ -33,14 +33,25 @@ export async function followDockerfile(test: TestContext, { context, dockerfile 
       mkdirSync(workdir, { recursive: true });
     } else if (line.startsWith("COPY --from="))
       cpSync(join(stages, first.replace("--from=", ""), second), join(workdir, third), { recursive: true });
-    else if (instruction === "COPY")
+    else if (instruction === "COPY") {
       cpSync(join(context, first), join(workdir, second), { recursive: true, filter: isSent });
-    else if (instruction === "RUN") await typeIn(workdir, line.replace("RUN ", ""));
+      await lendBuildTools(join(context, first), join(workdir, second));
+    } else if (instruction === "RUN") await typeIn(workdir, line.replace("RUN ", ""));
     else if (instruction === "ENV") Object.assign(image.env, Object.fromEntries([first.split("=")]));
     else if (instruction === "ENTRYPOINT") image.entrypoint = command();
     else if (instruction === "HEALTHCHECK") image.healthcheck = command();
   }
   return image;
+}
+
+/**
+ * Spares a clone's copy the install of its development dependencies, which install/git-install.test.ts runs. Hard links,
+ * because TypeScript writes no declarations for a package outside the project.
+ */
+async function lendBuildTools(clone: string, copy: string): Promise<void> {
+  if (!existsSync(join(copy, "package-lock.json")) || statSync(clone).dev !== statSync(copy).dev) return;
+  const modules = join(copy, "node_modules");
+  await typeIn(join(clone, "node_modules"), `mkdir ${modules}\ncp -al * .bin .package-lock.json ${modules}`);
 }
 
 /** The last pattern that matches a path, or a folder above it, decides. */
