@@ -16,6 +16,8 @@ const FILES = (await typeIn(root, "git ls-files --cached --others --exclude-stan
 const textOf = (file: string) => readFileSync(join(root, file), "utf8");
 
 const CLIP = "demo/public/media/clip";
+/** What Vite or http-server prints. Not a URL, because npm first echoes a command that has one. */
+const LISTENS = /Local:|Hit CTRL-C/;
 
 /** The examples as a clone has them, but with free ports, behind a proxy, and with one rendition of the clip. */
 async function copyExamples(context: TestContext) {
@@ -34,7 +36,7 @@ async function copyExamples(context: TestContext) {
   return {
     url: `http://localhost:${site}/`,
     proxy: await openHoldingProxy(context, site, origin),
-    start: (name: string, ready = [/http:\/\/localhost/, /ws:\/\//]) =>
+    start: (name: string, ready = [LISTENS, /ws:\/\//]) =>
       keepRunning(context, join(clone, "examples", name), "npm start", ...ready),
   };
 }
