@@ -25,7 +25,7 @@ const BROWSERS: readonly BrowserName[] = ["Chromium", "Firefox"];
 const firefox = sharedFirefox();
 const DATA = bytesOf(LARGE_BYTES);
 /** Text, which compresses to a little more than half. */
-const textOf = (seed: number) => Buffer.from(Buffer.from(bytesOf(LARGE_BYTES, seed)).toString("hex"));
+const textOf = (length: number) => Buffer.from(Buffer.from(DATA.subarray(0, length / 2)).toString("hex"));
 
 /** A page that runs each loader as it opens. `window.seen` gets what they saw. */
 function pageOf(...calls: readonly string[]): string {
@@ -150,7 +150,7 @@ fullTest("a .br with a Content-Encoding comes from a peer, and is not downloaded
   const name = "game.data.br";
   const path = `/${name}`;
   const site = await openSite(t, "Chromium", {
-    [name]: brotliCompressSync(textOf(1), { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }),
+    [name]: brotliCompressSync(textOf(2 * LARGE_BYTES), { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }),
     "index.html": pageOf(`byFetch("${name}")`),
   });
   site.origin.faults.set(path, {
@@ -171,7 +171,7 @@ fullTest("a .br with a Content-Encoding comes from a peer, and is not downloaded
 
 fullTest("a .gz that the origin sends as it is comes from a peer too, at the start and later", async (t) => {
   const site = await openSite(t, "Chromium", {
-    "a.gz": gzipSync(textOf(1), { level: 1 }),
+    "a.gz": gzipSync(textOf(2 * LARGE_BYTES), { level: 1 }),
     "index.html": pageOf('byFetch("a.gz")'),
   });
   const plain = await seenBy(site.visit("/index.plain.html"));
@@ -193,7 +193,7 @@ for (const [kind, options] of Object.entries({
     const site = await openSite(
       t,
       "Chromium",
-      { "a.txt": textOf(1), "index.html": pageOf('byFetch("a.txt")') },
+      { "a.txt": textOf(LARGE_BYTES), "index.html": pageOf('byFetch("a.txt")') },
       options,
     );
     const plain = await seenBy(site.visit("/index.plain.html"));
