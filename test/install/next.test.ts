@@ -3,9 +3,10 @@ import { type TestContext, test } from "node:test";
 import { assertLightApp, openAppStage, plainBytes } from "#test/e2e/players/support/app-stage.ts";
 import { exampleOf, PEERS_MODULE } from "#test/e2e/players/support/cdn-stage.ts";
 import { freePort } from "#test/support/free-port.ts";
-import { projectWith, release, typeIn } from "#test/support/project.ts";
+import { release, typeIn } from "#test/support/project.ts";
 import { assertMainJob, fileApp, openFileStage } from "./support/file-app.ts";
 import { keepRunning } from "./support/running.ts";
+import { projectSharing } from "./support/tools.ts";
 
 const PACKAGES = ["next@16", "react@19", "react-dom@19", "hls.js@1"];
 const PLAYER = exampleOf("React", "jsx", "docs/apps.md");
@@ -29,7 +30,7 @@ const videoPage = (player: string) => `import { VideoPlayer } from "../../${play
 
 /** Builds and serves an app, and returns its URL. Each test has its own, because an app's pages share chunks. */
 async function serve(t: TestContext, files: Readonly<Record<string, string>>): Promise<string> {
-  const folder = await projectWith(t, [(await release()).sdk, ...PACKAGES], {
+  const folder = await projectSharing(t, "next", [(await release()).sdk, ...PACKAGES], {
     "app/layout.js": "export default ({ children }) => <html><body>{children}</body></html>;",
     ...files,
   });
