@@ -34,8 +34,10 @@ async function startVite(t: TestContext, folder: string): Promise<string> {
 test("the guide's app, built by webpack, loads its engine only for a peer, and runs it in a worker", async (t) => {
   const stage = await openAppStage(t);
   const html =
-    '<!doctype html><link rel="icon" href="data:,"><video></video><script src="/main.js"></script>';
+    '<!doctype html><link rel="icon" href="data:,"><video></video><script src="/hls.min.js"></script><script src="/main.js"></script>';
   const folder = await project(t, stage, {
+    // Minifying hls.js would take most of both builds.
+    "webpack.config.js": 'export default { externals: { "hls.js": "Hls" } };',
     "plain.js": PLAIN_APP,
     "plain/index.html": html,
     "app.js": GUIDE_APP,
@@ -44,6 +46,7 @@ test("the guide's app, built by webpack, loads its engine only for a peer, and r
   const build = async (name: string) => {
     const line = `npx webpack ./${name}.js -o ${name} --mode production --no-performance-hints`;
     assert.doesNotMatch(await typeIn(folder, line), /warning/i);
+    await typeIn(folder, `cp node_modules/hls.js/dist/hls.min.js ${name}`);
     return stage.serve(join(folder, name));
   };
   const plain = await plainBytes(stage, await build("plain"));
