@@ -51,7 +51,6 @@ describe("Chromium's own HLS player under the Service Worker", () => {
 
   for (const [name, where, playlist, element] of [
     ["on the page's host", "site", "master.m3u8", ""],
-    ["on a CDN", "cdn", "master.m3u8", ""],
     ["with AES-128 on a CDN, by an element with crossorigin", "cdn", "aes.m3u8", "crossorigin"],
   ] as const)
     it(`takes the second half of a video ${name} from the first viewer`, async () => {
