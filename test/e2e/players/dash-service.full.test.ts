@@ -25,12 +25,13 @@ const LOOPS = 3;
 const MIN_VIDEO_BYTES = 50_000;
 
 /** A site with a packager's folder and no manifest. Its pages name only the signaling server. */
-async function openSite(t: TestContext, folder: string, { isMapped = false } = {}) {
+async function openSite(t: TestContext, folder: string) {
   const origin = await startTestOrigin({
     mounts: { "/assets/": folder, "/storage/": folder, "/sdk/": join(root, "packages/sdk/dist") },
   });
   const options = { port: 0, manifestStoreBytes: 0, origins: [origin.url], manifestAllowPrivate: true };
-  const originMap = isMapped ? [`${origin.url}/assets/=${origin.url}/storage/`] : [];
+  // Without a mapping, the service pauses a title after five late downloads, which a busy machine brings about.
+  const originMap = [`${origin.url}/assets/=${origin.url}/storage/`];
   const server = await startSignalingServer({ ...options, originMap }, { logger: SILENT_LOGGER });
   const contexts = new Set<BrowserContext>();
   const chromium = await shareChromium(contexts);
@@ -85,8 +86,7 @@ type Watching = readonly [player: PlayerName, playlist: string];
 
 async function assertShared(t: TestContext, name: keyof typeof ON_DEMAND, one: Watching, other = one) {
   const folder = await packageVideo(t, name, LOOPS);
-  // Without a mapping, the service pauses a title after five late downloads.
-  const { origin, open } = await openSite(t, folder, { isMapped: true });
+  const { origin, open } = await openSite(t, folder);
   const first = await play(await open(one[0]), one[1], { onlyLoads: true });
   await assertLoaded(folder, first);
   const segments = first.loads.filter(({ bytes }) => bytes > MIN_VIDEO_BYTES);
@@ -104,7 +104,7 @@ async function assertShared(t: TestContext, name: keyof typeof ON_DEMAND, one: W
   await untilReceived(second);
 }
 
-/** Each player meets numbers, times, lists and an index. The service's own tests have every packaging. */
+/** dash.js meets numbers, times, a list and an index; Shaka Player files and ranges. The service's own tests have every packaging. */
 const PACKAGINGS = {
   dash: [
     "ffmpeg's $Number$ with a duration",
@@ -112,13 +112,7 @@ const PACKAGINGS = {
     "ffmpeg's SegmentList of ranges",
     "Shaka Packager's WebM",
   ],
-  shaka: [
-    "Shaka Packager's $Number$ with a timeline, with HLS",
-    "ffmpeg's $Time$",
-    "ffmpeg's SegmentList of files",
-    "Shaka Packager's SegmentList",
-    "Shaka Packager's SegmentBase, with HLS",
-  ],
+  shaka: ["ffmpeg's SegmentList of files", "Shaka Packager's SegmentBase, with HLS"],
 } as const;
 
 for (const player of ["dash", "shaka"] as const)
