@@ -46,6 +46,13 @@ const THROWING: readonly SourceName[] = [
   "a source whose other members throw",
 ];
 
+/** The variants of hls.js differ only in how they load a segment: these fail before, at and after its request. */
+const THROWING_IN_VARIANTS: readonly SourceName[] = [
+  "an adapter that throws",
+  "a fetch that rejects",
+  "a body that fails",
+];
+
 const BUILT = Object.fromEntries(
   ["hls", "shaka", "dash", "videojs"].map((name) => [`#sdk/video/players/${name}.ts`, `/sdk/${name}.js`]),
 );
@@ -73,6 +80,7 @@ const load = (viewer: Viewer, options: RunOptions) => observe(viewer, options, (
 for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
   describe(`the adapter of ${player}`, () => {
     const { script, playlist, first, last } = PLAYERS[player];
+    const isVariant = player.startsWith("hls.js with");
     let stage: Stage;
     /** A page without Rivulet's tag, which all tests share, and what its player does by itself. */
     let viewer: Viewer;
@@ -169,7 +177,7 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
     });
 
     it("leaves segments to the player after an error, and says so once", async () => {
-      for (const [index, source] of casesOf(THROWING, 3).entries()) {
+      for (const [index, source] of casesOf(isVariant ? THROWING_IN_VARIANTS : THROWING, 3).entries()) {
         assert.deepEqual(await load(viewer, { player, source }), plain, source);
         assert.equal(newLines().length, index + 1, source);
         assert.match(newLines()[index] ?? "", /own loader takes over/);
@@ -182,8 +190,7 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
       assert.deepEqual([events, uncaught, newLines()], [own.events, own.uncaught, []]);
     });
 
-    // The variants of hls.js differ only in how they load a segment.
-    if (player.startsWith("hls.js with")) return;
+    if (isVariant) return;
 
     it("ends prefetching when the player is destroyed", async () => {
       const { playlists } = await load(viewer, { player, source: "recording" });
