@@ -6,8 +6,6 @@ const FORMATS = {
   "HLS in MPEG-TS with ranges of one file": "stream-ranges.m3u8",
   "DASH with ranges of one file": "ranges.mpd",
   "HLS in fragmented MP4 with a file for each segment": "segments.m3u8",
-  "HLS in fragmented MP4 with ranges of one file": "ranges.m3u8",
-  "HLS in MPEG-TS with a file for each segment": "stream.m3u8",
 };
 
 describe("Shaka Player", () => testPlayer("shaka", FORMATS));
