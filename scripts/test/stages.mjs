@@ -5,9 +5,11 @@ import { root } from "../root.mjs";
 import { writeQueue, writeRuns } from "./files.mjs";
 
 const minute = 60_000;
-/** For a process and all that it tests. */
-const LIMIT = 40 * minute;
+/** For a process and all that it tests, on a busy machine. Each file has a shorter limit. */
+const LIMIT = 55 * minute;
 const CORES = availableParallelism();
+/** More processes than cores, because tests wait for sockets, programs and playback. */
+const JOBS = CORES + 2;
 /** Run through Node, not from node_modules/.bin: not every package marks its command as executable. */
 const packageCommand = (path) => [process.execPath, join(root, "node_modules", path)];
 
@@ -29,8 +31,7 @@ export const STAGES = [
   {
     name: "unit",
     takes: (file) => !isBrowserTest(file) && !isPageTest(file) && !isInstallTest(file),
-    // More processes than cores, because some wait for sockets and programs.
-    command: (tests, folder, jobs = CORES + 2) =>
+    command: (tests, folder, jobs = JOBS) =>
       nodeTest(
         // A single folder would leave the other cores idle.
         new Set(tests.map(processOf)).size === 1
@@ -53,7 +54,7 @@ export const STAGES = [
     name: "e2e",
     takes: isPageTest,
     // Files that share a process share its browser, too.
-    command: (tests, folder, jobs = CORES + 1) => nodeTest(writeQueue(tests, folder, jobs), jobs),
+    command: (tests, folder, jobs = JOBS) => nodeTest(writeQueue(tests, folder, jobs), jobs),
   },
   {
     // Projects outside the repository, which get their other packages from the registry.
@@ -61,7 +62,7 @@ export const STAGES = [
     isFull: true,
     isOnline: true,
     takes: isInstallTest,
-    command: (tests, folder, jobs = CORES + 1) => nodeTest(writeQueue(tests, folder, jobs), jobs),
+    command: (tests, folder, jobs = JOBS) => nodeTest(writeQueue(tests, folder, jobs), jobs),
   },
 ];
 
