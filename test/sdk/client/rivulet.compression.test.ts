@@ -137,8 +137,8 @@ test("a compressed file that has changed, and whose peer falls silent, reaches t
   const { rivulet } = visit({ options: { patienceMs: 1000 } });
   assert.ok(Buffer.from(await bytesIn(await rivulet.fetch(PATH))).equals(changed));
   assert.ok(rivulet.stats.peerBytes > 0);
-  // The fallback shows the change, and the page's own request brings the new version.
-  assert.deepEqual(requests(), ["HEAD", "GET", "GET"]);
+  // The fallback shows the change, and brings the new version.
+  assert.deepEqual(requests(), ["HEAD", "GET"]);
 });
 
 test("the stats count what the origin sent on the wire", async (t) => {

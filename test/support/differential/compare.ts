@@ -71,9 +71,9 @@ function listedOf({ bytes, request: { range } }: GeneratedFile) {
 const isChanged = ({ trouble }: GeneratedFile) => /edited|longer|shorter|deployed/.test(String(trouble));
 
 /**
- * Late peers can cost a second download of two kinds of file. The fallback requests a compressed one whole, and if that
- * has changed, the page's own request follows. An origin that ignores `Range` sends all of it for each overdue piece.
- * `assertSame` allows for neither, so the peers of a site with such a file must not be late.
+ * Late peers can cost a second download of two kinds of file. A compressed one that has changed is requested again if the
+ * fallback's response was cancelled, or its beginning discarded. An origin that ignores `Range` sends all of a file for each
+ * overdue piece. `assertSame` allows for neither, so the peers of a site with such a file must not be late.
  */
 export function needsPunctualPeers(file: GeneratedFile): boolean {
   if (!file.isHeld || file.request.url !== file.path) return false;

@@ -81,7 +81,9 @@ export class OriginDownloads {
     if (!request && this.#parts.needsLogin)
       return queueMicrotask(() => this.#parts.input({ type: "origin-done", fetch: effect.fetch }));
     const isOwn = request !== undefined && this.#isOwn(effect, request);
-    const response = request?.needsOrigin ? request.attachOrigin(abort, isOwn) : undefined;
+    let response: OriginResponse | undefined;
+    if (request?.needsOrigin) response = request.attachOrigin(abort, isOwn || effect.whole);
+    else if (effect.whole) response = request?.attachFallback(abort);
     const download: Download = {
       effect,
       abort,

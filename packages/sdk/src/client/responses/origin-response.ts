@@ -91,6 +91,15 @@ export class OriginResponse {
     }
   }
 
+  /** After `take`, and if nothing was released: the whole body. */
+  async *body(): AsyncGenerator<Uint8Array> {
+    let position = 0;
+    for (let bytes = await this.read(position); bytes; bytes = await this.read(position)) {
+      position += bytes.byteLength;
+      yield bytes;
+    }
+  }
+
   /** The page needs nothing more of it. A fetch that the engine still needs continues. */
   close(reason?: unknown): void {
     if (this.#isClosed) return;

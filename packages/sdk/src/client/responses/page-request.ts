@@ -62,8 +62,12 @@ interface PageRequestParts {
   readonly plan: ResponsePlan;
   readonly avoidsRounding: boolean;
   readonly requests: PageRequests;
-  /** See `restOfChanged`. */
-  readonly restOfChanged: (position: number, error: RivuletError) => AsyncGenerator<Uint8Array>;
+  /** See `restOfChanged`. Without `held`, the origin's version is requested. */
+  readonly restOfChanged: (
+    position: number,
+    error: RivuletError,
+    held: AsyncIterable<Uint8Array> | undefined,
+  ) => AsyncGenerator<Uint8Array>;
   /** Requests the bytes from the engine. */
   readonly open: (events: { onDelivered(delivered: Delivered): void; onEnd(): void }) => WantStream;
 }
@@ -85,6 +89,8 @@ export class PageRequest {
   readonly #stream: WantStream;
   readonly #restOfChanged: PageRequestParts["restOfChanged"];
   #origin: OriginResponse | undefined;
+  /** A fallback's response with the whole resource. If the file has changed, holding it saves a second download. */
+  #fallback: OriginResponse | undefined;
   #hasBegun = false;
   #isAllFromOrigin = true;
 
@@ -102,7 +108,7 @@ export class PageRequest {
         this.#isAllFromOrigin &&= source.from === "origin";
         this.#advance(this.position + bytes);
       },
-      onEnd: () => this.#origin?.isTaken || requests.delete(this),
+      onEnd: () => this.#origin?.isTaken || this.#fallback?.isTaken || requests.delete(this),
     });
   }
 
@@ -130,10 +136,18 @@ export class PageRequest {
     return !this.#hasBegun && (this.#origin?.isAborted ?? true);
   }
 
-  /** Attaches an origin fetch to this request. `isSame`: it requests the same bytes, and none of them is cached. */
+  /** Attaches an origin fetch to this request. `isSame`: it requests the same bytes. */
   attachOrigin(abort: AbortController, isSame: boolean): OriginResponse {
     this.#origin = new OriginResponse(abort, isSame && this.isWhole && this.request.caller === "page");
     return this.#origin;
+  }
+
+  /** Attaches a fetch of the whole resource that starts after another source has. */
+  attachFallback(abort: AbortController): OriginResponse | undefined {
+    if (!this.isWhole || this.request.caller !== "page" || this.#fallback?.isTaken) return undefined;
+    this.#fallback?.close();
+    this.#fallback = new OriginResponse(abort, true);
+    return this.#fallback;
   }
 
   /** An origin fetch delivered a piece of the resource; `response` is what `attachOrigin` returned for that fetch. */
@@ -149,6 +163,7 @@ export class PageRequest {
   /** The origin's file differs from the listed one. */
   originChanged(error: RivuletError): void {
     if (this.#takesOrigin()) this.#stream.fail(error);
+    else this.#fallback?.take();
   }
 
   /**
@@ -225,7 +240,8 @@ export class PageRequest {
           return this.#origin?.read(position);
         }
         if (!this.isWhole || !(error instanceof RivuletError && error.code === "stale-manifest")) throw error;
-        rest ??= this.#restOfChanged(position, error);
+        const held = this.#fallback?.isTaken ? this.#fallback.body() : undefined;
+        rest ??= this.#restOfChanged(position, error, held);
         return (await rest.next()).value;
       }
     };
@@ -260,6 +276,7 @@ export class PageRequest {
 
   #close(reason?: unknown): void {
     this.#origin?.close(reason);
+    this.#fallback?.close(reason);
     this.#requests.delete(this);
   }
 }

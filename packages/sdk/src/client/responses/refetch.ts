@@ -8,8 +8,8 @@ interface RefetchParts {
   readonly geometry: Geometry;
   readonly resource: number;
   readonly pieces: Pick<VerifiedPieces, "read">;
-  /** Sends the page's own request. */
-  readonly fetch: () => Promise<Response>;
+  /** The origin's version, from its first byte. */
+  readonly body: AsyncIterable<Uint8Array>;
 }
 
 /**
@@ -21,15 +21,13 @@ export async function* restOfChanged(
   position: number,
   error: unknown,
 ): AsyncGenerator<Uint8Array> {
-  const { geometry, resource, pieces } = parts;
-  const response = await parts.fetch();
+  const { geometry, resource, pieces, body } = parts;
   const cut: [piece: number, bytes: Uint8Array][] = [];
   const cutter = new PieceCutter(geometry, geometry.piecesIn(resource, 0, position), (...one) =>
     cut.push(one),
   );
   let offset = 0;
-  for await (const bytes of bodyOf(response)) {
-    if (response.status !== 200) throw error;
+  for await (const bytes of body) {
     cutter.push(bytes);
     for (const [piece, theirs] of cut.splice(0)) {
       const listed = await pieces.read(piece);
@@ -38,5 +36,13 @@ export async function* restOfChanged(
     if (offset + bytes.byteLength > position) yield bytes.subarray(Math.max(0, position - offset));
     offset += bytes.byteLength;
   }
-  if (!cutter.isDone || response.status !== 200) throw error;
+  if (!cutter.isDone) throw error;
+}
+
+/** @throws `error` unless the response has the whole resource. */
+export async function* wholeBody(fetch: () => Promise<Response>, error: unknown): AsyncGenerator<Uint8Array> {
+  const response = await fetch();
+  if (response.status === 200) return yield* bodyOf(response);
+  response.body?.cancel().catch(() => undefined);
+  throw error;
 }

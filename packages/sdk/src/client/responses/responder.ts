@@ -18,7 +18,7 @@ import type { Adoption } from "./adoption.ts";
 import { missingBytes } from "./missing-bytes.ts";
 import type { OriginDownloads } from "./origin-downloads.ts";
 import { PageRequest, type PageRequests } from "./page-request.ts";
-import { restOfChanged } from "./refetch.ts";
+import { restOfChanged, wholeBody } from "./refetch.ts";
 import {
   type ByteRange,
   type OpenStreams,
@@ -119,10 +119,10 @@ export class Responder {
     const opened = new PageRequest({
       ...wanted,
       requests,
-      restOfChanged: (position, error) => {
-        const fetch = () => this.#fetchOwn(request);
+      restOfChanged: (position, error, held) => {
+        const body = held ?? wholeBody(() => this.#fetchOwn(request), error);
         return restOfChanged(
-          { geometry: manifest.geometry, resource, pieces: engine.pieces, fetch },
+          { geometry: manifest.geometry, resource, pieces: engine.pieces, body },
           position,
           error,
         );
