@@ -83,6 +83,14 @@ export function needsPunctualPeers(file: GeneratedFile): boolean {
 }
 
 /**
+ * A limit that docs/site.md states: a download can fail if the file is replaced after the Service Worker's probe, whose headers
+ * the page has by then. It must not end with any other bytes.
+ */
+function isReplacedAfterProbe({ trouble }: GeneratedFile, { load }: Visit): boolean {
+  return trouble === "deployed" && /^GET bytes=(\d+)-\1\b/.test(load.requests[0] ?? "");
+}
+
+/**
  * Where no peer has the file, page and origin see the same as without Rivulet. Where one has, the page may get the listed
  * file in place of a failure or of another version, and only the headers that describe its bytes.
  */
@@ -94,6 +102,7 @@ export function assertSame(
   const { bytes, changed, ...traits } = file;
   const what = JSON.stringify({ ...traits, sizeBytes: bytes.length, plain, rivulet });
   const essence = ({ response }: Seen) => response && { status: response.status, sha256: response.sha256 };
+  if (!canPeersHelp && !rivulet.seen.response && isReplacedAfterProbe(file, rivulet)) return;
   if (!canPeersHelp) assert.deepEqual(rivulet.seen, plain.seen, what);
   else if (!isDeepStrictEqual(essence(rivulet.seen), essence(plain.seen)))
     assert.deepEqual(essence(rivulet.seen), listedOf(file), what);
