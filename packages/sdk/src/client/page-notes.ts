@@ -1,3 +1,4 @@
+import type { SegmentQuery } from "../content/segment-query.ts";
 import type { Advice, CauseName } from "../protocol/advice/causes.ts";
 import type { RivuletRequestInit } from "./segments/playback.ts";
 
@@ -7,6 +8,8 @@ export interface PageNotes {
   segment?: { readonly url: string; readonly playback: RivuletRequestInit["playback"] };
   /** An engine of the page gets hashes from the manifest service. */
   hasService?: boolean;
+  /** The first segments of a playlist. After a refusal the engine backs off, so the advice's probe takes them to the service. */
+  opening?: Pick<SegmentQuery, "title" | "first"> & { readonly playlist: string };
   /** What an adapter has said on the console. */
   advice?: Advice;
   /** When `rivulet-hls.js` became the default of the global hls.js, by `performance.now()`. */

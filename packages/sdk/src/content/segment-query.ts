@@ -20,7 +20,7 @@ export interface SegmentQuery {
   readonly waiting?: boolean | undefined;
   readonly follow?: FollowedTrack | undefined;
   readonly check?: CheckedSegment | undefined;
-  /** The first segments that the viewer got, each sent once. They show the service whether viewers' URLs differ. */
+  /** The first segments that the viewer got. They show the service whether viewers' URLs differ. */
   readonly first?: readonly CheckedSegment[] | undefined;
   /** In playback order. */
   readonly wanted: readonly NamedSegment[];

@@ -65,23 +65,23 @@ export class Probes {
   /** What the manifest service says of the latest segment. `round`: it may know more at a later look. */
   service(viewer: string, round: number): Promise<Advice | undefined> | undefined {
     const { signal = "", token, authHeaders } = this.#options;
-    const { segment, hasService } = pageNotes();
+    const { segment, hasService, opening } = pageNotes();
     if (!segment || !hasService) return undefined;
     return this.#once(`service ${round}`, async () => {
       const { playback } = segment;
       const url = new URL(segment.url, document.baseURI).href;
       // Without `connected`, the service downloads nothing for it.
       const wanted = [{ url, range: playback?.segments?.[0]?.range }];
-      const query: SegmentQuery = { viewer, live: playback?.live, waiting: true, wanted, loaded: [] };
+      const playlist = playlistOrFolder(url, playback);
+      const { title, first } = opening?.playlist === playlist ? opening : {};
+      const live = playback?.live;
+      const query: SegmentQuery = { viewer, title, live, waiting: true, first, wanted, loaded: [] };
       const bearer = authHeaders && (typeof token === "function" ? await token() : token);
-      const response = await request(
-        serviceUrl(signal, "/segments", { playlist: playlistOrFolder(url, playback) }),
-        {
-          method: "POST",
-          body: JSON.stringify(query),
-          headers: bearer ? { authorization: `Bearer ${bearer}` } : {},
-        },
-      );
+      const response = await request(serviceUrl(signal, "/segments", { playlist }), {
+        method: "POST",
+        body: JSON.stringify(query),
+        headers: bearer ? { authorization: `Bearer ${bearer}` } : {},
+      });
       const flags = response?.headers.get(IGNORE_HEADER);
       if (flags) return urlsDiffer(flags);
       // A short buffer may be behind it, which only the last look judges.

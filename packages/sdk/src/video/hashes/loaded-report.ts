@@ -16,7 +16,12 @@ export class LoadedReport {
   readonly #offered = new Map<string, SegmentPlace & { isReported: boolean }>();
   readonly #bytes = new Map<string, { originBytes: number; peerBytes: number }>();
   readonly #first: CheckedSegment[] = [];
-  #gotCount = 0;
+  #takenCount = 0;
+
+  /** See `SegmentQuery.first`. With those that are reported. */
+  get first(): readonly CheckedSegment[] {
+    return this.#first;
+  }
 
   /** Whether it offers a segment that the service does not know of. */
   get hasNews(): boolean {
@@ -32,12 +37,14 @@ export class LoadedReport {
 
   /** The viewer has it from the origin. */
   got(segment: CheckedSegment): void {
-    if (this.#gotCount++ < MAX_FIRST_SEGMENTS) this.#first.push(segment);
+    if (this.#first.length < MAX_FIRST_SEGMENTS) this.#first.push(segment);
   }
 
-  /** See `SegmentQuery.first`. */
+  /** Those of `first` that are new since the last call. */
   takeFirst(): CheckedSegment[] | undefined {
-    return this.#first[0] && this.#first.splice(0);
+    const news = this.#first.slice(this.#takenCount);
+    this.#takenCount = this.#first.length;
+    return news[0] && news;
   }
 
   count(folder: string, source: "originBytes" | "peerBytes", bytes: number): void {

@@ -250,6 +250,8 @@ export class ServiceStream implements StreamHashes {
     if (this.#isClosed || (!seeds && (this.#stream.isLive || !this.#parts.policy.connects))) return;
     const file = await own.hashes();
     this.#report.got(await asChecked(own));
+    const { playlist } = this.#stream;
+    pageNotes().opening = { playlist, title: this.#names.ownTitle, first: this.#report.first };
     if (seeds && !hashed) await this.#segments.seed(keyOfSegment(segment), file, bytes);
     if (this.#isClosed) return;
     const isOnDisk = await this.#stored.keep(segment, {
