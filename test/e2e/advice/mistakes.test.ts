@@ -74,6 +74,10 @@ test("a page says why it saves nothing", { concurrency: 2 }, async (t) => {
   ]);
 });
 
+function statsOf({ page }: Visitor): Promise<RivuletStats> {
+  return page.evaluate("(window.rivulet ?? Rivulet.current).stats") as Promise<RivuletStats>;
+}
+
 /** Returns the groups of `says`. */
 async function assertAdvice(t: TestContext, shared: Shared, mistake: Mistake): Promise<string[]> {
   const { says, never, cause, check = says } = mistake;
@@ -81,7 +85,10 @@ async function assertAdvice(t: TestContext, shared: Shared, mistake: Mistake): P
   if (mistake.needsPeer) await hasPlayed(await site.visit(), 1);
   const viewer = await site.visit();
   const lines = () => viewer.lines().filter((line) => !mistake.earlier?.test(line));
-  const line = (await waitFor(() => lines()[0], { seconds: 60, otherwise: "The console is silent" })) ?? "";
+  await waitFor(() => lines()[0], { seconds: 60 }).catch(async () =>
+    assert.fail(`The console is silent: ${JSON.stringify(await statsOf(viewer))}`),
+  );
+  const [line = ""] = lines();
   assert.match(site.general(line), says);
 
   if (cause)
@@ -103,9 +110,7 @@ async function assertShares(t: TestContext, shared: Shared, setup: Setup): Promi
   const first = await site.visit();
   await hasPlayed(first, 2);
   const second = await (setup.session ? visitWithFullBuffer(site, first) : site.visit());
-  const stats = () =>
-    second.page.evaluate("(window.rivulet ?? Rivulet.current).stats") as Promise<RivuletStats>;
-  await waitFor(stats, {
+  await waitFor(() => statsOf(second), {
     until: ({ peerBytes }) => peerBytes > 0,
     seconds: 60,
     otherwise: "Nothing came from the peer",

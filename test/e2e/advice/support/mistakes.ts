@@ -321,17 +321,6 @@ export const MISTAKES: readonly Mistake[] = [
     says: /low-latency DASH.* without availabilityTimeComplete and availabilityTimeOffset/,
     cause: "player-bypass",
   },
-  {
-    name: "live DASH with the delay that ffmpeg suggests",
-    ...dash(""),
-    // Without any, a segment now and then arrives from the peer in time.
-    cdnLatencyMs: 300,
-    video: broadcastNoise,
-    needsPeer: true,
-    says: /close to the live edge.* Play 4 segments behind/,
-    cause: "short-buffer",
-    fixed: () => ({ ...BEHIND_EDGE, cdnLatencyMs: 300, video: broadcastNoise }),
-  },
 ];
 
 /** These share. All but the first look like mistakes. */

@@ -55,7 +55,6 @@ export interface Setup {
   /** Makes the CDN's folder. */
   readonly video?: (t: TestContext) => Promise<string>;
   readonly playlist?: string;
-  readonly cdnLatencyMs?: number;
   readonly cors?: boolean;
   readonly csp?: string;
   /** Each response for the playlist has a session of its own in the segments' URLs. */
@@ -90,7 +89,6 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   const cdn = await startTestOrigin({
     mounts: { "/video/": video },
     cors: setup.cors ?? true,
-    latencyMs: setup.cdnLatencyMs ?? 0,
   });
   const site = await startTestOrigin({
     root: folder,

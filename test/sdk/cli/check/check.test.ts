@@ -155,6 +155,14 @@ fullTest("a playlist is followed to a segment, its CORS and its hashes", async (
     .replace("media=", 'availabilityTimeComplete="false" $&');
   cdn.files.set("/chunked.mpd", Buffer.from(chunked));
   assert.ok((await play("chunked.mpd")).problems.includes("warning playlist"));
+  const delayed = async (seconds: number) => {
+    const attributes = `"dynamic" suggestedPresentationDelay="PT${seconds}S"`;
+    cdn.files.set("/live.mpd", Buffer.from(STREAM["dash.mpd"].replace('"static"', attributes)));
+    return (await play("live.mpd")).results.get("playlist")?.message ?? "";
+  };
+  // ffmpeg suggests one segment.
+  assert.match(await delayed(2), /close to the live edge/);
+  assert.match(await delayed(8), /loaded the segment/);
 
   cdn.faults.set("/rivulet.json", { status: 404 });
   await site.startServer({ origins: [cdn.url], manifestAllowPrivate: true });

@@ -10,3 +10,8 @@ test("a live buffer of little more than a segment is short, and one of two segme
     ["short-buffer", "short-buffer", undefined, undefined],
   );
 });
+
+test("the advice for a live stream is to play further behind the edge", () => {
+  const advice = inspectBuffer({ dueInMs: 0, durationMs: 2000, live: true, targetMs: 0 });
+  assert.match(`${advice?.why} ${advice?.fix}`, /close to the live edge.* Play 4 segments behind/);
+});
