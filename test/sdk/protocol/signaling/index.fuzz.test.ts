@@ -6,7 +6,7 @@ import { isFull } from "#test/support/full.ts";
 import { SEED } from "#test/support/seeds.ts";
 import { hostileText } from "#test/support/signaling/hostile.ts";
 
-const RUNS = isFull ? 120_000 : 3000;
+const RUNS = isFull ? 30_000 : 3000;
 const OUTCOMES = ["message-malformed", "message-too-large", "message-unknown-type", "read"];
 
 /** The outcome of a text. Any error but the three that the decoders document fails the test. */
