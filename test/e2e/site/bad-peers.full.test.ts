@@ -7,7 +7,11 @@ import { assertRight, fetchAll, listen, stats, waitForStats } from "#test/suppor
 import { waitFor } from "#test/support/wait-for.ts";
 import { withhold } from "#test/support/withhold.ts";
 
-const SIZES = { "a.bin": 800_000, "b.bin": 800_000 };
+/**
+ * Two pieces each, because a range repeats a stored piece between two missing ones. A compressible file would be requested
+ * whole if the response to HEAD is late.
+ */
+const SIZES = { "a.zip": 130_000, "b.zip": 130_000, "c.zip": 130_000, "d.zip": 130_000 };
 const NAMES = Object.keys(SIZES);
 
 /** A viewer whose only peer has all files and misbehaves. The origin responds after `release`. */
@@ -17,7 +21,6 @@ async function meet(t: TestContext, misbehave: (page: Page) => Promise<void>) {
   const bad = await stage.open(undefined, misbehave);
   await fetchAll(bad, NAMES);
   stage.origin.log.reset();
-  // Without a response to HEAD, the page would not know that it can request ranges.
   const release = withhold(stage.origin, (path) => path.startsWith("/assets/"));
   const viewer = await stage.open();
   await waitForStats(viewer, ({ peers }) => peers.length === 1);
