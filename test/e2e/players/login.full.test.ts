@@ -8,6 +8,7 @@ import { runningServer } from "../../support/signaling/running-server.ts";
 import { signedToken, TOKEN_SECRET } from "../../support/signaling/tokens.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { waitingForHashes } from "../site/support/time-limits.ts";
 import { withoutEnding } from "./support/cdn-stage.ts";
 import { endingBytes, longFiles, longPlaylists } from "./support/long-video.ts";
 import { MODULES, type OwnCode, PLAYERS } from "./support/own-settings-stage.ts";
@@ -103,7 +104,10 @@ window.loaded = (async () => {
 </script>`;
     site.origin.files.set(`/${name}.html`, bytesOf(page));
     requests.length = 0;
-    const viewer = await site.open(`/${name}.html`);
+    const viewer = await site.open(
+      `/${name}.html`,
+      hasService && name === "bob" ? waitingForHashes : undefined,
+    );
     viewers.set(name, viewer);
     assert.deepEqual(await viewer.page.evaluate(() => window.loaded), []);
     const logins = new Set(requests.map(({ headers }) => headers[header]));
