@@ -4,6 +4,7 @@ import { DOWNLOAD_GOALS } from "./downloads.ts";
 import { EVENT_GOALS } from "./events.ts";
 import type { GoalWorld } from "./goal-world.ts";
 import { OVERLAY_GOALS } from "./overlays.ts";
+import { VERDICT_GOALS } from "./verdicts.ts";
 
 export const GOAL_WORLDS: readonly GoalWorld[] = [
   ...EVENT_GOALS,
@@ -11,4 +12,5 @@ export const GOAL_WORLDS: readonly GoalWorld[] = [
   ...DOWNLOAD_GOALS,
   ...OVERLAY_GOALS,
   ...CALIBRATION_GOALS,
+  ...VERDICT_GOALS,
 ];

@@ -1,73 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seededRandom } from "@rivulet/sdk/protocol";
-import type { ComparedMetric } from "#signaling/monitoring/status.ts";
-import { HOUR_MS } from "#signaling/services/reports/history.ts";
-import { addTo } from "#signaling/services/reports/tally.ts";
-import { sumsOf } from "#signaling/services/reports/verdict.ts";
 import { isFull } from "../../../support/full.ts";
-import { AudienceStage } from "../../../support/signaling/audience-stage.ts";
+import { isDifference, runsWith } from "../../../support/signaling/verdict-runs.ts";
 
-const VISITS_AN_HOUR = 300;
-const LOOKS_AN_HOUR = 2;
-
-/** Yields the metrics of every view at every look. `harm`: factors for the visits with peers. */
-function* looks(
-  seed: number,
-  { hours = 24, sites = 1, controlShare = 0.5, harm = {} },
-): Generator<ComparedMetric> {
-  const random = seededRandom(seed);
-  const normal = () => Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next());
-  const around = (median: number, sigma: number) => median * Math.exp(sigma * normal());
-  const { audience } = new AudienceStage();
-  const { strata } = audience.ledger;
-  const views = [{}, ...Array.from({ length: sites }, (_, n) => ({ site: `https://${n}.example` }))];
-  for (let now = 0; now < hours * HOUR_MS; now += HOUR_MS / LOOKS_AN_HOUR) {
-    for (let n = 0; n < VISITS_AN_HOUR / LOOKS_AN_HOUR; n++) {
-      const group = random.next() < controlShare ? "control" : "treatment";
-      const factor = { start: 1, bitrate: 1, lcp: 1, ...(group === "treatment" && harm) };
-      const stratum = strata.at(`https://${n % sites}.example`, now);
-      const visit = {
-        originDecodedBytes: 1e6,
-        peerBytes: 0,
-        storeBytes: 0,
-        playedMs: around(120_000, 1),
-        stalledMs: random.next() < 0.15 ? around(2000, 1) : 0,
-        startMs: factor.start * around(900, 0.7),
-        bitrate: factor.bitrate * around(2.5e6, 0.6),
-        lcpMs: factor.lcp * around(1500, 0.6),
-      };
-      addTo(stratum[group], sumsOf(visit));
-      stratum.reportedAt = now;
-    }
-    strata.expire(now, () => true);
-    for (const view of views) yield* audience.status({ period: "hour", ...view }).verdict.metrics;
-  }
-}
-
-function runsWith(
-  runs: number,
-  world: Parameters<typeof looks>[1],
-  shows: (metric: ComparedMetric) => boolean,
-) {
-  const isShown = (seed: number) => {
-    for (const metric of looks(seed, world)) if (shows(metric)) return true;
-    return false;
-  };
-  return Array.from({ length: runs }, (_, seed) => isShown(1 + seed)).filter(Boolean).length;
-}
-
+// The rate of false alarms in a week is the goal `verdicts` of `npm run sim -- goals`.
 for (const [sites, controlShare] of [
   [1, 0.5],
   [3, 0.05],
 ] as const)
-  test(`equal groups differ in any view in at most 5 % of runs: ${sites} sites, control share ${controlShare}`, (t) => {
-    const [runs, hours] = isFull ? [40, 168] : [1, 30];
-    const wrong = runsWith(runs, { hours, sites, controlShare }, ({ outcome }) =>
-      /^(worse|better)/.test(outcome),
-    );
-    t.diagnostic(`${wrong} of ${runs} runs of ${hours} hours`);
-    assert.ok(wrong <= 0.05 * runs, `${wrong} of ${runs}`);
+  test(`equal groups differ in no view: ${sites} sites, control share ${controlShare}`, () => {
+    assert.equal(runsWith(1, { hours: isFull ? 168 : 30, sites, controlShare }, isDifference), 0);
   });
 
 for (const [metric, factor] of Object.entries({ start: 1.1, bitrate: 0.9, lcp: 1.1 }))
