@@ -38,6 +38,7 @@ function bench() {
     }
     if (name === "room" || (name === "share" && mayRunWebTorrent())) ensureTestPackages("third-party");
     if (["abr", "large-file", "whole-page"].includes(name)) ensureProgram("ffmpeg");
+    if (["native-hls", "players"].includes(name)) ensureProgram("chromium-headless-shell");
     if (name === "live-servers")
       for (const needed of ["chromium-headless-shell", "ffmpeg", "mediamtx", "nginx-rtmp"])
         ensureProgram(needed);

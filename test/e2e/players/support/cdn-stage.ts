@@ -34,7 +34,10 @@ interface CdnStageOptions {
   readonly playlists?: Readonly<Record<string, string>>;
 }
 
-export async function openCdnStage(t: TestContext, options: CdnStageOptions): Promise<CdnStage> {
+export async function openCdnStage(
+  t: { after(stop: () => Promise<unknown>): unknown },
+  options: CdnStageOptions,
+): Promise<CdnStage> {
   const { mounts, files = longFiles(), playlists = longPlaylists() } = options;
   const stage = await openStage({ sizes: {}, files });
   t.after(() => stage.close());
