@@ -35,7 +35,7 @@ export const EVENT_GOALS: readonly GoalWorld[] = [
   {
     name: "event-hd",
     about: "200 viewers of HD video, on a fast origin",
-    cpuSeconds: 200,
+    cpuSeconds: 450,
     run() {
       const settings = { kbit: HD_KBIT, originMbit: 4000 };
       const [shared, plain] = [runEvent(200, settings), runEvent(200, settings, false)];

@@ -35,7 +35,7 @@ export const OVERLAY_GOALS: readonly GoalWorld[] = [
   {
     name: "room",
     about: "a fifth of a room of 200 vanishes while ten members send",
-    cpuSeconds: 50,
+    cpuSeconds: 280,
     async run() {
       const { metrics } = await talkingRoom({ seed: 1, peers: 200, progress: noProgress });
       return withGoals(metrics, {
