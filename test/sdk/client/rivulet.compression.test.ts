@@ -7,7 +7,7 @@ import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { bytesOf, PIECE_BYTES } from "../../support/client/sample.ts";
 import { bytesIn } from "../../support/client/site.ts";
 import { openVirtualSite } from "../../support/client/virtual-site.ts";
-import { casesOf } from "../../support/full.ts";
+import { casesOf, fullTest } from "../../support/full.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const PATH = "/model.json";
@@ -147,4 +147,20 @@ test("the stats count what the origin sent on the wire", async (t) => {
   await assertLoads(rivulet);
   const { originBytes, resources } = rivulet.stats;
   assert.deepEqual([originBytes, resources[0]?.originBytes, sentBytes()], Array(3).fill(GZIPPED_BYTES));
+});
+
+fullTest("a changed file that the fallback continues may be longer than the read-ahead limit", async (t) => {
+  const { origin, network, visit, holder, requests } = await compressingSite(t);
+  await holder("0-");
+  const longer = new Uint8Array(20 * MIB);
+  longer.set(FILE.subarray(0, MIB / 2));
+  origin.files.set(PATH, longer);
+  let sentBytes = 0;
+  network.loses = (frame) => {
+    sentBytes += frame.byteLength;
+    return sentBytes > 2 * PIECE_BYTES;
+  };
+  const { rivulet } = visit({ options: { patienceMs: 1000 } });
+  assert.ok(Buffer.from(await bytesIn(await rivulet.fetch(PATH))).equals(longer));
+  assert.deepEqual(requests(), ["HEAD", "GET"]);
 });

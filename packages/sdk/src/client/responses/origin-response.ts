@@ -3,7 +3,7 @@ import type { FetchOutcome } from "../../platform/origin/port.ts";
 import { deferred } from "../../platform/timers.ts";
 
 /** The origin's body is dropped when the page leaves this much of it unread. */
-const MAX_BUFFERED_BYTES = 32 * MIB;
+export const MAX_BUFFERED_BYTES = 32 * MIB;
 
 /**
  * The origin's response to the fetch that replaces a page's request. The page gets its headers. If it is an error, or not

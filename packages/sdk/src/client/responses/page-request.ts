@@ -3,7 +3,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { deferred } from "../../platform/timers.ts";
 import { isSegment, type PlainGet } from "../http.ts";
 import type { Delivered } from "../stats/manifest-statistics.ts";
-import { OriginResponse } from "./origin-response.ts";
+import { MAX_BUFFERED_BYTES, OriginResponse } from "./origin-response.ts";
 import { type ResponsePlan, respond, type WantStream } from "./response.ts";
 
 /** An origin fetch reads at most this far ahead of the page. */
@@ -145,6 +145,8 @@ export class PageRequest {
   /** Attaches a fetch of the whole resource that starts after another source has. */
   attachFallback(abort: AbortController): OriginResponse | undefined {
     if (!this.isWhole || this.request.caller !== "page" || this.#fallback?.isTaken) return undefined;
+    // The page reads none of it while peers continue the listed version.
+    if (this.plan.range.end > MAX_BUFFERED_BYTES) return undefined;
     this.#fallback?.close();
     this.#fallback = new OriginResponse(abort, true);
     return this.#fallback;
@@ -235,10 +237,8 @@ export class PageRequest {
         return (await verified.read()).value;
       } catch (error) {
         this.#throwIfOver(error);
-        if (this.#takesOrigin()) {
-          this.#advance(position);
-          return this.#origin?.read(position);
-        }
+        this.#advance(position);
+        if (this.#takesOrigin()) return this.#origin?.read(position);
         if (!this.isWhole || !(error instanceof RivuletError && error.code === "stale-manifest")) throw error;
         const held = this.#fallback?.isTaken ? this.#fallback.body() : undefined;
         rest ??= this.#restOfChanged(position, error, held);
