@@ -289,7 +289,13 @@ export const MISTAKES: readonly Mistake[] = [
   },
   {
     name: "a player that buffers too little",
-    html: GUIDE.replace(player(), player("maxMaxBufferLength: 0.4, maxBufferLength: 0.4")),
+    // The peer is elsewhere in the video. One lucky segment from it would count as sharing, if the player then stalls.
+    html: GUIDE.replace(
+      player(),
+      player(
+        'maxMaxBufferLength: 0.4, maxBufferLength: 0.4, startPosition: location.hash === "#1" ? 120 : 0',
+      ),
+    ),
     needsPeer: true,
     says: /buffers so little.* Let it buffer 4 segments/,
     cause: "short-buffer",
