@@ -20,11 +20,17 @@ export const USER_ENV: NodeJS.ProcessEnv = {
   YARN_ENABLE_TELEMETRY: "0",
 };
 
+/** Less than a test file's limit, so that a command that hangs is named. */
+const COMMAND_LIMIT_MS = 10 * 60_000;
+
 /** Runs a shell command in that folder. Returns its output; throws with the output unless it exits with 0. */
 export async function typeIn(folder: string, line: string): Promise<string> {
-  const running = promisify(execFile)("sh", ["-ec", `exec 2>&1\n${line}`], { cwd: folder, env: USER_ENV });
+  const options = { cwd: folder, env: USER_ENV, timeout: COMMAND_LIMIT_MS };
+  // Without input, a prompt fails instead of waiting.
+  const running = promisify(execFile)("sh", ["-ec", `exec 2>&1 </dev/null\n${line}`], options);
   const { stdout } = await running.catch((error) => {
-    throw new Error(`\`${line}\` ended with ${error.code}:\n${error.stdout}`);
+    const outcome = error.killed ? "did not end" : `ended with ${error.code}`;
+    throw new Error(`\`${line}\` ${outcome}:\n${error.stdout}`);
   });
   return stdout;
 }
