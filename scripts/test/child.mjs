@@ -8,7 +8,7 @@ import { startCpuMeter } from "./cpu-meter.mjs";
 
 const MARK = "RIVULET_TEST_STAGE";
 /** A stage that takes longer than this hangs, minutes; --full has the longest. */
-const LIMIT_MINUTES = 60;
+const LIMIT_MINUTES = 120;
 const running = new Set();
 
 /** @returns {Promise<{status: number, output: string, cpuSeconds: number}>} */

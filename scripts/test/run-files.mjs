@@ -7,8 +7,8 @@ import { recordCost } from "./costs.mjs";
 import { startCpuMeter } from "./cpu-meter.mjs";
 import { END_OF_FILE } from "./reporter.mjs";
 
-/** A file that takes longer than this hangs. */
-const FILE_LIMIT_MS = 15 * 60_000;
+/** A file that takes longer than this hangs. The longest ones need half of it on a single core. */
+const FILE_LIMIT_MS = 30 * 60_000;
 /** A process that is alive this long after its last test has a leak. */
 const EXIT_LIMIT_MS = 60_000;
 

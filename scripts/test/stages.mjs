@@ -6,7 +6,7 @@ import { writeQueue, writeRuns } from "./files.mjs";
 
 const minute = 60_000;
 /** For a process and all that it tests, on a busy machine. Each file has a shorter limit. */
-const LIMIT = 55 * minute;
+const LIMIT = 115 * minute;
 const CORES = availableParallelism();
 /** More processes than cores, because tests wait for sockets, programs and playback. */
 const JOBS = CORES + 2;

@@ -21,7 +21,7 @@ export const USER_ENV: NodeJS.ProcessEnv = {
 };
 
 /** Less than a test file's limit, so that a command that hangs is named. */
-const COMMAND_LIMIT_MS = 10 * 60_000;
+const COMMAND_LIMIT_MS = 25 * 60_000;
 
 /** Runs a shell command in that folder. Returns its output; throws with the output unless it exits with 0. */
 export async function typeIn(folder: string, line: string): Promise<string> {
