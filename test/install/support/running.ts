@@ -43,7 +43,6 @@ export async function visit(context: TestContext, url: string, script?: string) 
   const visitor = await chromium.browser.createBrowserContext();
   own.push(visitor);
   const { page, consoleLines } = await watchedPage(visitor);
-  page.setDefaultTimeout(120_000);
   if (script) await page.evaluateOnNewDocument(script);
   await page.goto(url);
   return {

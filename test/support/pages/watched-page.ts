@@ -6,6 +6,8 @@ export async function watchedPage(
   prepare?: (page: Page) => Promise<unknown>,
 ): Promise<{ readonly page: Page; readonly consoleLines: readonly string[] }> {
   const page = await context.newPage();
+  // Puppeteer's 30 s would race a busy machine.
+  page.setDefaultTimeout(120_000);
   const consoleLines: string[] = [];
   page.on("console", (message) => consoleLines.push(message.text()));
   page.on("pageerror", (error) => consoleLines.push(String(error)));
