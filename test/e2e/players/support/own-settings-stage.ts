@@ -120,16 +120,24 @@ const video = document.querySelector("video");
 const source = "/assets/${source}";
 const errors = [];
 const heard = [];
-const pause = () => new Promise((resolve) => setTimeout(resolve, 50));
+async function until(isDone) {
+  for (let turn = 0; !isDone() && errors.length === 0; turn++) {
+    if (turn > 1200) errors.push("Not true at " + video.currentTime + " s: " + isDone);
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  }
+}
 const isLoaded = () => video.buffered.length > 0 && video.buffered.end(video.buffered.length - 1) > video.duration - 1;
 window.watched = (async () => {
   await Rivulet.current.ready;
-  while (Rivulet.current.stats.peers.length === 0) await pause();
+  await until(() => Rivulet.current.stats.peers.length > 0);
   ${make(own)}
-  while (!isLoaded() && errors.length === 0) await pause();
+  await until(isLoaded);
   video.playbackRate = 8;
-  video.play();
-  while (!video.ended && errors.length === 0) await pause();
+  // dash.js may pause at the MPD's duration, 10 ms before the end of the media.
+  await until(() => {
+    if (video.paused && !video.ended) video.play().catch(() => undefined);
+    return video.ended;
+  });
   return { ended: video.ended, errors, heard };
 })();
 </script>`,
