@@ -45,7 +45,8 @@ async function watch(page: Page, seconds: number): Promise<void> {
 }
 
 /** The first byte that a request asks for. */
-const startOf = ({ headers }: IncomingMessage) => Number(/^bytes=(\d+)/.exec(headers.range ?? "")?.[1] ?? 0);
+const startOf = ({ headers }: Pick<IncomingMessage, "headers">) =>
+  Number(/^bytes=(\d+)/.exec(headers.range ?? "")?.[1] ?? 0);
 
 const browserOf = (name: BrowserName) => (name === "Firefox" ? firefox() : undefined);
 
@@ -89,7 +90,12 @@ for (const [browser, name, html] of casesOf(CASES))
     await site.holder([path]);
     const page = await visitBesidePeer(site, path);
     await watch(page, 17);
-    assert.ok(site.origin.log.bytes(path) <= 3 * MIB, `${site.origin.log.bytes(path)} bytes`);
+    // A starved player seeks more often within what it has, so only the position counts.
+    for (const { range, bytes, sizeBytes } of site.origin.log.requests(path)) {
+      const start = startOf({ headers: { range } });
+      const isAtEnd = start > sizeBytes - END_BYTES;
+      assert.ok(bytes <= 1 || isAtEnd || start + bytes <= 3 * MIB, `${bytes} bytes for ${range}`);
+    }
     if (!html.includes("data-rivulet"))
       assert.deepEqual(await page.evaluate("events"), ["loadstart", "loadedmetadata"]);
     else

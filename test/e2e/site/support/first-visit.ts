@@ -16,7 +16,7 @@ import { startTestOrigin, type TestOriginOptions } from "#test/support/test-orig
 import { Pace } from "#test/support/test-origin-pace.ts";
 import { program } from "../../../../scripts/setup/programs.mjs";
 import { HELD, isProbe } from "./held-requests.ts";
-import { withoutTimeLimits } from "./time-limits.ts";
+import { nearOrigin, serviceWorkerWithoutLimits, withoutTimeLimits } from "./time-limits.ts";
 
 export const HEAD = '<!doctype html><meta charset="utf-8"><title>site</title><link rel="icon" href="data:,">';
 
@@ -58,6 +58,8 @@ export async function openPreparedSite(
   const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
   const prepared = await runCli(["prepare", folder, "--signal", signaling.url, "--no-cache", ...flags]);
   assert.equal(prepared.status, 0, prepared.stderr);
+  const worker = join(folder, "rivulet-sw.js");
+  writeFileSync(worker, serviceWorkerWithoutLimits(readFileSync(worker)));
   for (const [path, html] of Object.entries(files))
     if (path.endsWith(".html")) writeFileSync(join(folder, path.replace(/html$/, "plain.html")), html);
   /** The pace of each large file; all others are fast. */
@@ -80,7 +82,9 @@ export async function openPreparedSite(
   const visit = async (path: string, context?: BrowserContext): Promise<Page> => {
     const own = context ?? (await (browser ?? chromium.browser).createBrowserContext());
     if (!context) contexts.add(own);
-    const { page, consoleLines } = await watchedPage(own, withoutTimeLimits);
+    const { page, consoleLines } = await watchedPage(own, (opened) =>
+      withoutTimeLimits(opened).then(() => nearOrigin(opened)),
+    );
     consoles.push(consoleLines);
     await page.goto(origin.url + path, { waitUntil: "domcontentloaded" });
     return page;
