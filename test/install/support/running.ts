@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { TestContext } from "node:test";
 import type { BrowserContext } from "puppeteer-core";
 import { shareChromium } from "#test/support/chromium.ts";
-import { watchedPage } from "#test/support/pages/watched-page.ts";
+import { isAboutLatePeers, watchedPage } from "#test/support/pages/watched-page.ts";
 import { USER_ENV } from "#test/support/project.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
@@ -47,6 +47,9 @@ export async function visit(context: TestContext, url: string, script?: string) 
   await page.goto(url);
   return {
     page,
-    complaints: () => consoleLines.filter((line) => /^(\[rivulet\]|\w*Error|Hydration)/.test(line)),
+    complaints: () =>
+      consoleLines.filter(
+        (line) => /^(\[rivulet\]|\w*Error|Hydration)/.test(line) && !isAboutLatePeers(line),
+      ),
   };
 }

@@ -16,3 +16,11 @@ export async function watchedPage(
   await prepare?.(page);
   return { page, consoleLines };
 }
+
+/**
+ * A starved page rightly gives this advice while it has peers and no byte of theirs yet. So a test that waits for those bytes does not
+ * count it as a complaint. test/e2e/advice checks that it is given.
+ */
+export function isAboutLatePeers(line: string): boolean {
+  return /^\[rivulet\] Nothing comes from peers \((too-early|too-slow|not-on-peers)\)/.test(line);
+}

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { openStage, type Viewer } from "#test/support/pages/stage.ts";
+import { isAboutLatePeers } from "#test/support/pages/watched-page.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { exampleOf, watch, watchWithPeer } from "./cdn-stage.ts";
@@ -116,7 +117,7 @@ export async function plainBytes(stage: AppStage, url: string): Promise<number> 
 export function complaintsOf(...viewers: readonly Viewer[]): string[] {
   return viewers
     .flatMap((viewer) => viewer.console)
-    .filter((line) => /^(\[rivulet|\[Vue|\w*Error)/.test(line));
+    .filter((line) => /^(\[rivulet|\[Vue|\w*Error)/.test(line) && !isAboutLatePeers(line));
 }
 
 /** One viewer watches alone, and then a second one. Both visits must keep their budgets, and the engine run in a worker. */

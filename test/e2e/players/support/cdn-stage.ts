@@ -6,6 +6,7 @@ import type { Browser, BrowserContext } from "puppeteer-core";
 import { withhold } from "#test/support/withhold.ts";
 import { openStage, type Stage, type Viewer } from "../../../support/pages/stage.ts";
 import { waitForStats } from "../../../support/pages/visit.ts";
+import { isAboutLatePeers } from "../../../support/pages/watched-page.ts";
 import { startTestOrigin, type TestOrigin } from "../../../support/test-origin.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 import { ENDING, LONG_SECONDS, longFiles, longPlaylists } from "./long-video.ts";
@@ -162,7 +163,7 @@ export function watchWithPeer<One extends Viewer>(
 export function complaints(...viewers: readonly Viewer[]): string[] {
   return viewers
     .flatMap((viewer) => viewer.console)
-    .filter((line) => /^\[rivulet|Content Security/.test(line));
+    .filter((line) => /^\[rivulet|Content Security/.test(line) && !isAboutLatePeers(line));
 }
 
 /** Plays a playlist of the CDN with hls.js, after `rivulet-hls.js`. The site must have hls.js at `/hls.js/`. */

@@ -29,6 +29,29 @@ export async function untilAtEdge({ page }: Viewer, { published }: LiveChannel):
   await waitFor(() => page.evaluate("newest"), { until, seconds: 60, otherwise: "Not at the live edge" });
 }
 
+/**
+ * Until `run` has settled, the follower loads only segments that the leader has had for a segment's duration. Otherwise the phase
+ * of their playlist reloads decides who is first, and stays the same for minutes.
+ */
+export async function following<Result>(
+  leader: Viewer,
+  follower: Viewer,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  let isOver = false;
+  await follower.page.evaluate("hls.on(Hls.Events.FRAG_BUFFERED, () => hls.pauseBuffering())");
+  const step = async () => {
+    const ahead = await leader.page.evaluate("newest");
+    await follower.page.evaluate(`newest + 2 <= ${ahead} && hls.resumeBuffering()`);
+    return isOver;
+  };
+  const running = run().finally(() => {
+    isOver = true;
+  });
+  const [result] = await Promise.all([running, waitFor(step, { seconds: 600 })]);
+  return result;
+}
+
 /** Plays the last seconds that the viewer has loaded. */
 export async function playNewest({ page }: Viewer): Promise<void> {
   const end = await page.evaluate("hls.media.buffered.end(hls.media.buffered.length - 1)");
