@@ -19,7 +19,9 @@ const PAGES_OWN_SCRIPT = `<script>
   const hls = new Hls();
   const errors = [];
   // At such a rate a busy machine stands still for a moment, which is no fault of the video's.
-  hls.on(Hls.Events.ERROR, (_, { details }) => {
+  hls.on(Hls.Events.ERROR, (_, { details, error }) => {
+    // A starved hls.js jumps to the first frame, and reports that.
+    if (details === Hls.ErrorDetails.BUFFER_SEEK_OVER_HOLE && error.message.includes("from 0 to 0.")) return;
     if (details !== Hls.ErrorDetails.BUFFER_STALLED_ERROR) errors.push(details);
   });
   hls.loadSource("/assets/stream.m3u8");

@@ -104,6 +104,8 @@ class Showing {
     });
     hls.on(Events.LEVEL_SWITCHED, (_, { level }) => this.#levels.push(level));
     hls.on(Events.ERROR, (_, { details, error }) => {
+      // A starved hls.js jumps to the first frame, and reports that.
+      if (details === ErrorDetails.BUFFER_SEEK_OVER_HOLE && error.message.includes("from 0 to 0.")) return;
       // A time of hls.js's own has passed, which it will on a busy machine; what stands still is in `stalls`.
       if (details !== ErrorDetails.BUFFER_STALLED_ERROR) this.#errors.push(`${details}: ${error.message}`);
     });

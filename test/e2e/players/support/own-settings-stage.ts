@@ -16,7 +16,9 @@ export const PLAYERS = {
       ${prepare}
       const player = new Hls(${settings});
       player.on(Hls.Events.ERROR, (_, { details, error }) => {
-        if (details !== Hls.ErrorDetails.BUFFER_STALLED_ERROR) errors.push(details + ": " + error);
+        // The first frame is at 0.08 s. A starved hls.js jumps there, and reports that.
+        const isFirstJump = details === Hls.ErrorDetails.BUFFER_SEEK_OVER_HOLE && error.message.includes("from 0 to 0.");
+        if (details !== Hls.ErrorDetails.BUFFER_STALLED_ERROR && !isFirstJump) errors.push(details + ": " + error);
       });
       ${setup}
       player.loadSource(source);
