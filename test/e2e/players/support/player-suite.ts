@@ -108,10 +108,12 @@ export function testPlayer(player: PlayerName, playlists: Readonly<Record<string
     // What it had sent by then reaches the origin before this does.
     await viewer.page.evaluate("fetch('/blank.html').then(() => undefined)");
     await waitFor(() => log.requests().every(({ closed }) => closed));
-    const before = log.requests().length;
+    // Rivulet loads its advice by a timer of its own.
+    const paths = () => log.requests().flatMap(({ path }) => (path === "/sdk/rivulet-advice.js" ? [] : path));
+    const before = paths();
     // What was left behind, such as a retry, would be due within this time.
     await sleep(2500);
-    assert.equal(log.requests().length, before);
+    assert.deepEqual(paths(), before);
   });
 }
 
