@@ -48,6 +48,12 @@ async function watch(page: Page, seconds: number): Promise<void> {
 const startOf = ({ headers }: Pick<IncomingMessage, "headers">) =>
   Number(/^bytes=(\d+)/.exec(headers.range ?? "")?.[1] ?? 0);
 
+/** The Service Worker requests 2 MiB at a time for a player that is playing, and 1 MiB after a seek. */
+function isContinuation(request: IncomingMessage): boolean {
+  const last = Number(/-(\d+)$/.exec(request.headers.range ?? "")?.[1]);
+  return last + 1 - startOf(request) >= 2 * MIB;
+}
+
 const browserOf = (name: BrowserName) => (name === "Firefox" ? firefox() : undefined);
 
 /**
@@ -64,6 +70,7 @@ async function visitBesidePeer(
   let lastStart = MIB - 1;
   site.setPace(path, (request) => {
     if (isProbe(request)) return undefined;
+    if (isContinuation(request)) return HELD;
     const isAtEnd = startOf(request) > size - END_BYTES;
     // From an index at the end, a player may also seek back to the byte after it.
     if (isAtEnd) lastStart = Math.max(lastStart, MIB);
