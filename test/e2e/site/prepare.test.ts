@@ -92,11 +92,14 @@ fullTest(
 
     const first = await visit(t, `${site.url}/index.html`);
     await first.page.waitForFunction(shown);
-    const second = await visit(t, `${site.url}/index.html`);
+    const second = await visit(t, "about:blank");
+    await withoutTimeLimits(second.page);
+    await second.page.goto(`${site.url}/index.html`);
     await waitForStats(second, ({ prefetchedBytes }) => prefetchedBytes === PHOTO.length);
-    await second.page.evaluate("Rivulet.controlled");
+    assert.equal(await second.page.evaluate("Rivulet.controlled"), true);
     await second.page.waitForFunction(shown);
-    // The origin confirms the file with one byte.
-    assert.equal(site.log.bytes("/alps.jpg"), PHOTO.length + 1);
+    // The probe is cancelled on its headers, so its one byte may never be sent.
+    const ranges = site.log.requests("/alps.jpg").map(({ range }) => range);
+    assert.deepEqual(ranges, [undefined, "bytes=0-0"]);
   },
 );
