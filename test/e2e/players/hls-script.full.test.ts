@@ -5,6 +5,7 @@ import { holdResponses } from "../../support/hold-responses.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { type RivuletWindow, segmentBytes, stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
+import { isFromBusyMachine } from "./support/hls-errors.ts";
 import { type HlsStage, mediaBytes, openHlsStage } from "./support/hls-stage.ts";
 import { untilReceived } from "./support/peer-bytes.ts";
 import { mediaFiles, mediaPlaylists } from "./support/player-page-media.ts";
@@ -18,11 +19,8 @@ const PAGES_OWN_SCRIPT = `<script>
   const video = document.querySelector("video");
   const hls = new Hls();
   const errors = [];
-  // At such a rate a busy machine stands still for a moment, which is no fault of the video's.
-  hls.on(Hls.Events.ERROR, (_, { details, error }) => {
-    // A starved hls.js jumps to the first frame, and reports that.
-    if (details === Hls.ErrorDetails.BUFFER_SEEK_OVER_HOLE && error.message.includes("from 0 to 0.")) return;
-    if (details !== Hls.ErrorDetails.BUFFER_STALLED_ERROR) errors.push(details);
+  hls.on(Hls.Events.ERROR, (_, data) => {
+    if (!(${isFromBusyMachine})(data)) errors.push(data.details);
   });
   hls.loadSource("/assets/stream.m3u8");
   hls.attachMedia(video);

@@ -5,6 +5,7 @@ import { Rivulet, type RivuletOptions } from "#sdk/entries/index.ts";
 import { rivuletHls } from "#sdk/video/players/hls.ts";
 import type { SegmentSource } from "#sdk/video/players/segment-source.ts";
 import { type HandedSegment, hashSegments } from "../../../support/video/page/hash-segments.ts";
+import { isFromBusyMachine } from "./hls-errors.ts";
 
 /** How a player is made. */
 export interface ShowingOptions {
@@ -89,7 +90,7 @@ class Showing {
 
   #watch(rate: number): void {
     const { video, hls } = this;
-    const { Events, ErrorDetails } = window.Hls;
+    const { Events } = window.Hls;
     video.muted = true;
     document.body.append(video);
     video.addEventListener("loadeddata", () => {
@@ -103,11 +104,8 @@ class Showing {
       if (this.#isPlaying && !video.seeking && !video.ended) this.#stalls++;
     });
     hls.on(Events.LEVEL_SWITCHED, (_, { level }) => this.#levels.push(level));
-    hls.on(Events.ERROR, (_, { details, error }) => {
-      // A starved hls.js jumps to the first frame, and reports that.
-      if (details === ErrorDetails.BUFFER_SEEK_OVER_HOLE && error.message.includes("from 0 to 0.")) return;
-      // A time of hls.js's own has passed, which it will on a busy machine; what stands still is in `stalls`.
-      if (details !== ErrorDetails.BUFFER_STALLED_ERROR) this.#errors.push(`${details}: ${error.message}`);
+    hls.on(Events.ERROR, (_, data) => {
+      if (!isFromBusyMachine(data)) this.#errors.push(`${data.details}: ${data.error.message}`);
     });
   }
 }

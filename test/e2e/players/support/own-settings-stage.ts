@@ -3,6 +3,7 @@ import type { RivuletStats } from "#sdk/entries/index.ts";
 import { holdResponses } from "../../../support/hold-responses.ts";
 import { openStage, type Viewer } from "../../../support/pages/stage.ts";
 import { fetchAll, stats } from "../../../support/pages/visit.ts";
+import { isFromBusyMachine } from "./hls-errors.ts";
 import { untilReceived } from "./peer-bytes.ts";
 import { mediaFiles, mediaPlaylists } from "./player-page-media.ts";
 
@@ -15,10 +16,8 @@ export const PLAYERS = {
     make: ({ settings = "{}", prepare = "", setup = "" }: OwnCode) => `
       ${prepare}
       const player = new Hls(${settings});
-      player.on(Hls.Events.ERROR, (_, { details, error }) => {
-        // The first frame is at 0.08 s. A starved hls.js jumps there, and reports that.
-        const isFirstJump = details === Hls.ErrorDetails.BUFFER_SEEK_OVER_HOLE && error.message.includes("from 0 to 0.");
-        if (details !== Hls.ErrorDetails.BUFFER_STALLED_ERROR && !isFirstJump) errors.push(details + ": " + error);
+      player.on(Hls.Events.ERROR, (_, data) => {
+        if (!(${isFromBusyMachine})(data)) errors.push(data.details + ": " + data.error);
       });
       ${setup}
       player.loadSource(source);
