@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { parseDialId } from "#sdk/base/ids.ts";
+import { Geometry } from "#sdk/content/geometry.ts";
 import type { Effect } from "#sdk/engine/io.ts";
 import type { RequestFrame } from "#sdk/protocol/frames/request.ts";
 import { PROTOCOL_VERSION } from "#sdk/protocol/limits.ts";
@@ -515,5 +516,26 @@ test("a large file begins with a short range while a peer is connecting, and wit
   assert.deepEqual(
     [firstPieces(16 * MIB, dialled), firstPieces(16 * MIB, []), firstPieces(4 * MIB, dialled)],
     [4, 256, 64],
+  );
+});
+
+test("a request for a whole file that may be compressed is not cancelled for a peer that fetches it too", () => {
+  const cancels = (mediaType: string, peer: typeof A) => {
+    const listed = { ...CONTENT.geometry.resource(0), mediaType };
+    const file = { content, geometry: new Geometry({ base: undefined, resources: [listed] }) };
+    const stage = new Stage();
+    stage.input({ type: "tracker", tracker: { state: "down" } });
+    stage.add(file);
+    stage.meet(peer, { content: file });
+    assert.ok(of(stage.want({ isWholeFile: true }), "fetch-origin")[0]?.whole);
+    stage.fetches(peer, { first: 0, count: 20 });
+    stage.wait(100);
+    return of(stage.effects, "cancel-origin").length;
+  };
+  // Some of these outrank the page.
+  const peers = Array.from({ length: 8 }, (_, at) => peerNo(at + 1));
+  assert.deepEqual(
+    ["video/mp4", "application/json"].map((type) => peers.some((peer) => cancels(type, peer) > 0)),
+    [true, false],
   );
 });

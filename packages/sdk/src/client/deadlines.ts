@@ -28,6 +28,12 @@ export function fixedWaitMs({ patienceMs, minBytesPerSecond }: WaitOptions): num
 
 /** Files aim this much below their limit, because the bandwidth is an estimate. */
 const ESTIMATE_MARGIN = 1.02;
+/**
+ * A response that peers continue has already lost time to Rivulet's scripts and to its cancellation. Its rest aims at the first
+ * share of the time that `maxSlowdown` adds, and returns to the origin at the second.
+ */
+const REST_TARGET_SHARE = 0.3;
+const REST_LIMIT_SHARE = 0.6;
 /** The engine sends the origin request this long before a measured deadline. */
 const MEASURED_LEAD_MS = 150;
 /** Extra time that all files share, granted once per interval. */
@@ -62,14 +68,20 @@ export class FileDeadlines {
     const { minBytesPerSecond, maxSlowdown } = this.#options;
     const patienceMs = fixedWaitMs(this.#options);
     if (played && patienceMs === undefined) return playedFileDeadline(played);
-    const start = { firstByteMs: patienceMs ?? this.#firstByteMs(now), discoveryTimeoutMs: patienceMs ?? 0 };
+    const firstByteMs = patienceMs ?? (origin ? 0 : this.#firstByteMs(now));
+    const start = { firstByteMs, discoveryTimeoutMs: patienceMs ?? 0 };
     if (minBytesPerSecond !== undefined) return { ...start, minBytesPerSecond };
     return {
       ...start,
       // Until the origin is measured, everything is due immediately, which produces the first measurement.
       minBytesPerSecond: Number.POSITIVE_INFINITY,
       slowdown: maxSlowdown / ESTIMATE_MARGIN,
-      ...(origin && { originBytesPerSecond: origin }),
+      maxSlowdown,
+      ...(origin && {
+        originBytesPerSecond: origin,
+        slowdown: 1 + REST_TARGET_SHARE * (maxSlowdown - 1),
+        maxSlowdown: 1 + REST_LIMIT_SHARE * (maxSlowdown - 1),
+      }),
       reorderMs: FILE_REORDER_MS,
       hasFixedStart: patienceMs !== undefined,
     };
@@ -122,6 +134,9 @@ export function liveWindowMs({ windowMs }: Playback): number {
 }
 
 // Startup
+
+/** A page without files connects to the signaling server after its player's first request, or after this time. */
+export const BEGIN_MS = 2 * second;
 
 /** A lazy start waits no longer for a player to get ahead of playback: the bandwidth may be too low for that. */
 export const LAZY_START_MS = 10 * second;

@@ -318,6 +318,8 @@ export interface Deadline {
   readonly minBytesPerSecond: number;
   /** If set, the rate is the origin's throughput ÷ `slowdown`, once that has been measured. */
   readonly slowdown?: number;
+  /** A large file that would take more than this many times the origin's time gets its rest by one origin request. */
+  readonly maxSlowdown?: number;
   /** The least that the origin's throughput counts as: what it had before peers shared the downlink. */
   readonly originBytesPerSecond?: number | undefined;
   /** The first byte is due at `firstByteMs` even if later pieces arrive early. */

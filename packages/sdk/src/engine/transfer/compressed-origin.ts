@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { isCompressible } from "../../base/http.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
 import type { TransferState } from "./piece-sources.ts";
 
@@ -38,6 +39,15 @@ export function isWantedCompressed({ origin, wants }: TransferState, resource: n
 /** True for a compressed stream. If it is cancelled too early, another one has to repeat all of it. */
 export function isStream(transfer: TransferState, { whole, resource }: OriginFetch): boolean {
   return whole && isWantedCompressed(transfer, resource);
+}
+
+/** True for a stream, and for a request that may turn out to be one: the origin may have sent all of it when a cancellation arrives. */
+export function mayBeStream(transfer: TransferState, fetch: OriginFetch): boolean {
+  const { geometry, origin, wants } = transfer;
+  const { whole, resource } = fetch;
+  if (!whole || origin.status(resource).hasSent) return isStream(transfer, fetch);
+  const isWanted = wants.ofResource(resource).some(({ want }) => want.isWholeFile);
+  return isStream(transfer, fetch) || (isWanted && isCompressible(geometry.resource(resource).mediaType));
 }
 
 /** True unless ranges for all that is missing are certainly fewer bytes, because peers may leave at any time. */

@@ -1,7 +1,13 @@
 import { KIB, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { OriginFetchId, OriginReason } from "../io.ts";
-import { isCheaperByRanges, isStream, isWantedCompressed, needsStream } from "./compressed-origin.ts";
+import {
+  isCheaperByRanges,
+  isStream,
+  isWantedCompressed,
+  mayBeStream,
+  needsStream,
+} from "./compressed-origin.ts";
 import type { DueWindow } from "./deadlines.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
 import { type OriginNeeds, type OriginPlanInput, originNeeds } from "./origin-needs.ts";
@@ -115,7 +121,7 @@ function uselessFetches(transfer: TransferState, cancellable: ReadonlySet<number
       return true;
     }
     // A response that no range can resume continues until the rest has arrived, whatever peers promise.
-    const isResumable = !status.wholeOnly && !isStream(transfer, fetch);
+    const isResumable = !status.wholeOnly && !mayBeStream(transfer, fetch);
     const useful = (piece: number): boolean =>
       pieces.missing(piece) && wants.covers(piece) && !(isResumable && cancellable.has(piece));
     const end = first + count;
@@ -131,6 +137,8 @@ function uselessFetches(transfer: TransferState, cancellable: ReadonlySet<number
  * While peers are delivering, a range holds this much of the downlink's spare capacity, and at least two round trips.
  */
 const SHARED_RUN_MS = 40;
+/** On a busy device the downlink idles between short ranges. So they grow to this as a download uses up its allowance. */
+const LATE_RUN_MS = 300;
 /** The next range is requested when this share of a range is still in flight. */
 const OVERLAP = 2 / 3;
 /** CDNs bill a request like about 12 kB. After `PEERS_START_MS`, peers must save this much for each range request. */
@@ -145,7 +153,7 @@ const UNMEASURED_RUN_BYTES = 256 * KIB;
  * queue so that their packets are dropped.
  */
 function sharedRunBytes(
-  { context: { originSpeed, now }, sources }: OriginPlanInput,
+  { context: { originSpeed, now }, sources, transfer }: OriginPlanInput,
   { since }: DueWindow,
 ): number {
   if (!originSpeed) return UNMEASURED_RUN_BYTES;
@@ -158,6 +166,7 @@ function sharedRunBytes(
   return Math.max(
     MIN_RUN_BYTES,
     breakEvenBytes,
+    (transfer.wants.usedAllowance * LATE_RUN_MS * bytesPerSecond) / second,
     Math.max(SHARED_RUN_MS * leftPerSecond, 2 * responseMs * bytesPerSecond) / second,
   );
 }

@@ -10,6 +10,7 @@ export function originReason(
 ): OriginReason {
   const { transfer, context, sources } = input;
   if (isSmall(transfer, piece)) return "small";
+  if (transfer.wants.isLeftToOrigin(piece) && transfer.availability.of(piece) > 0) return "deadline";
   switch (sources.sourceOf(piece)) {
     case "origin-only":
       return context.suppliers.length === 0 ? "no-peers" : "not-on-peers";

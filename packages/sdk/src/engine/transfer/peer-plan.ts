@@ -253,7 +253,8 @@ class UnrequestedPieces {
     if (origin.status(resource).retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;
     if (window.peersFirstMs) return false;
-    if (window.isOriginFirst && origin.deliveryMs(0, context) < MAX_LEAD_MS) return true;
+    const isOriginFirst = window.isOriginFirst || transfer.wants.isLeftToOrigin(piece);
+    if (isOriginFirst && origin.deliveryMs(0, context) < MAX_LEAD_MS) return true;
     const originMs = origin.deliveryMs(this.#index.bytesBefore[at] as number, context);
     const next = this.#originNext(piece);
     if (next === undefined) return peerMs > Math.max(originMs, this.#fallbackAt(one) - context.now);

@@ -93,7 +93,7 @@ export interface Supplier {
  * - `peer-fetching`: a peer is fetching it from the origin, or its block of a segment is left to other viewers.
  * - `peer-assigned`: another peer is assigned to fetch it from the origin.
  * - `undiscovered`: a peer that is not connected yet may have it.
- * - `origin-only`: there is no other source.
+ * - `origin-only`: there is no other source, or its download has fallen behind.
  */
 export type ExpectedSource =
   | "downloading"
@@ -122,7 +122,9 @@ export class PieceSources {
   }
 
   sourceOf(piece: number): ExpectedSource {
-    if (this.#transfer.pieces.download(piece)?.pending) return "downloading";
+    const { pieces, wants, origin } = this.#transfer;
+    if (pieces.download(piece)?.pending) return "downloading";
+    if (wants.isLeftToOrigin(piece) && !origin.hasErrors) return "origin-only";
     if (this.#isOnPeer(piece)) return "on-peer";
     if (
       this.#context.now < this.expectedUntil(piece) ||

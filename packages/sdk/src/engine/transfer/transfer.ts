@@ -116,6 +116,7 @@ export class ContentTransfer implements TransferState {
       (context.suppliers.length === 0 && !context.isDiscovering) || this.#outrunsPeers(context, sources);
     const all = wants.due(this.#missing);
     const due = all.filter(({ window }) => window.kind !== "prefetch");
+    wants.reviewLateness(due, context);
     const originPlan = planOrigin({ transfer: this, context, sources, due, idleSince: this.#idleSince });
     const requests = peerPlan(all, originPlan.runs);
     this.#updateIdle(requests.length + originPlan.runs.length > 0, now);

@@ -13,6 +13,7 @@ import {
   type OriginRates,
   plainRate,
 } from "./deadlines.ts";
+import { isDownload, Lateness, type LatenessContext } from "./lateness.ts";
 import type { SegmentFacts } from "./segment-facts.ts";
 
 /** `roughlyDue` refreshes its list at least once in this many calls. */
@@ -23,6 +24,7 @@ export class Wants {
   readonly #geometry: Geometry;
   readonly #options: WindowOptions;
   readonly #wants = new Map<WantId, ActiveWant>();
+  readonly #lateness = new Lateness();
   /** Increases whenever the result of `interest` may have changed. */
   version = 0;
   #due: readonly DuePiece[] = [];
@@ -164,6 +166,32 @@ export class Wants {
   measured(rates: OriginRates, now: number): void {
     for (const active of this.#wants.values()) active.schedule.measured(plainRate(active, rates), now);
     this.invalidate();
+  }
+
+  /** Finds out whether the downloads have fallen behind. `due`: the result of the method `due`. */
+  reviewLateness(due: readonly DuePiece[], context: LatenessContext): void {
+    const geometry = this.#geometry;
+    const missingBytes = (active: ActiveWant): number => {
+      const { resource, end } = active.want;
+      const readAheadEnd = this.#readAheadEnd(active);
+      const window = geometry.piecesIn(resource, active.cursor, readAheadEnd);
+      return due.reduce(
+        (bytes, { piece }) => (inRun(window, piece) ? bytes + geometry.length(piece) : bytes),
+        end - readAheadEnd,
+      );
+    };
+    const downloads = [...this.#wants.values()].filter(isDownload);
+    this.#lateness.update(new Map(downloads.map((active) => [active, missingBytes(active)])), context);
+  }
+
+  /** See `Lateness.used`. */
+  get usedAllowance(): number {
+    return this.#lateness.used;
+  }
+
+  /** True for a piece of a download that has fallen behind. */
+  isLeftToOrigin(piece: number): boolean {
+    return this.#lateness.isOriginOnly && this.ofResource(this.#geometry.resourceOf(piece)).some(isDownload);
   }
 
   /** Sets `ActiveWant.ratio` for a resource. True if that changes a want; `measured` has to follow then. */
