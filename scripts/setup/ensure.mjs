@@ -51,6 +51,7 @@ function isInstalled() {
 /** Packages that only some tests and benches need. Each list is in the folder of this name below test/support/. */
 export const TEST_PACKAGES = {
   "third-party": "what Rivulet is compared with",
+  "page-libraries": "the libraries that pages have beside Rivulet",
   older: "older versions of what Rivulet works with",
   "embedded-players": "the players that the documentation has recipes for",
 };

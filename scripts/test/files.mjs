@@ -97,6 +97,7 @@ function needsOf(file, inputs) {
   const own = [...found].map(ownNeedsOf);
   const needs = new Set(own.flatMap(({ programs }) => programs));
   if (found.has("test/support/third-party/packages.ts")) needs.add("third-party");
+  if (found.has("test/support/page-libraries/packages.ts")) needs.add("page-libraries");
   if (found.has("test/support/older/versions.ts")) needs.add("older");
   if (found.has("test/support/embedded-players/packages.ts")) needs.add("embedded-players");
   return {

@@ -38,9 +38,9 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 const BUDGETS = {
   engine: 174_100,
   sw: 20_700,
-  early: 8_600,
-  stored: 6_400,
-  videojs: 4_850,
+  early: 9_800,
+  stored: 6_500,
+  videojs: 5_150,
   native: 6_200,
   chain: 7_850,
   ipfs: 24_800,

@@ -34,6 +34,9 @@ const QUIET: Readonly<Record<string, Setup & { readonly needsPeer?: boolean }>> 
   "beside a background clip": { html: GUIDE + clip("loop") },
   "with only a background clip": { html: clip("loop").replace("clip.mp4", "film.mp4") + RIVULET },
   "during an advert, before it has a player": { html: clip("") + HLS + RIVULET + ADAPTER },
+  "beside a teaser with controls, before it has a player": {
+    html: clip("controls") + HLS + RIVULET + ADAPTER,
+  },
   "during an advert, while its player waits": {
     html: VIDEO + HLS + RIVULET + ADAPTER + player("autoStartLoad: false") + clip("controls"),
   },

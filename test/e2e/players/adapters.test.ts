@@ -178,6 +178,7 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
 
     it("leaves segments to the player after an error, and says so once", async () => {
       for (const [index, source] of casesOf(isVariant ? THROWING_IN_VARIANTS : THROWING, 3).entries()) {
+        await viewer.page.evaluate('globalThis[Symbol.for("rivulet.said")]?.clear()');
         assert.deepEqual(await load(viewer, { player, source }), plain, source);
         assert.equal(newLines().length, index + 1, source);
         assert.match(newLines()[index] ?? "", /own loader takes over/);

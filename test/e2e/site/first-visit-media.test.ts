@@ -79,7 +79,9 @@ async function visitBesidePeer(
     return isAtEnd || startOf(request) <= lastStart ? afterConnection : HELD;
   });
   const page = await site.visit("/index.html");
-  await waitFor(() => page.evaluate("window.Rivulet?.current?.stats.peers.length > 0 && Rivulet.controlled"));
+  // The first frame waits for the peer here, so the engine must not wait for that frame.
+  await waitFor(() => page.evaluate("window.Rivulet?.controlled"));
+  await waitFor(() => page.evaluate("Rivulet.current.stats.peers.length > 0"));
   connected.resolve();
   return page;
 }

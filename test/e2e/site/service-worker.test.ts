@@ -128,7 +128,7 @@ describe("a site's Service Worker", () => {
       ["a request with a header of the page's own", "/assets/model.bin", { headers: { "X-Own": "1" } }],
       ["a request with Authorization", "/assets/model.bin", { headers: { Authorization: "Basic eDp5" } }],
       ["what must not come from a cache", "/assets/model.bin", { cache: "no-store" }],
-      ["what must be validated", "/assets/model.bin", { cache: "no-cache" }],
+      ["what must be loaded again", "/assets/model.bin", { cache: "reload" }],
     ];
     for (const [what, path, init] of untouched) {
       it(`leaves ${what} to the network, unchanged`, async () => {

@@ -3,6 +3,7 @@ import { type TestContext, test } from "node:test";
 import { loadManifestIndex, type UrlOptions } from "#sdk/client/manifest/manifest-index.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { UrlHints } from "#sdk/site/hints.ts";
+import { forgetSaid } from "#test/support/forget-said.ts";
 import { BASE, bytesOf, manifestOf, sha256 } from "../../support/client/sample.ts";
 
 const TEXT = formatManifest(await manifestOf({ "a.mp4": bytesOf(20_000), "icon.png": bytesOf(9) }));
@@ -12,10 +13,11 @@ function load(urls?: UrlOptions): ReturnType<typeof loadManifestIndex> {
   return loadManifestIndex(file, undefined, urls);
 }
 
-async function linesFor(t: TestContext, urls: readonly string[]): Promise<string[]> {
+async function linesFor(t: TestContext, urls: readonly string[], options?: UrlOptions): Promise<string[]> {
+  forgetSaid();
   const info = t.mock.method(console, "info", () => undefined);
   const manifest = await load();
-  const hints = new UrlHints(new URL("/latest.json", BASE).href);
+  const hints = new UrlHints(new URL("/latest.json", BASE).href, options);
   for (const url of urls) hints.missed(manifest, new URL(url, BASE).href);
   return info.mock.calls.map((call) => String(call.arguments[0]));
 }
@@ -39,6 +41,11 @@ for (const [url, option] of [
     assert.doesNotMatch(line, /secret/);
     assert.equal((await load({ [option]: JSON.parse(value) })).find(new URL(url, BASE).href), 0);
   });
+
+test("an option that is set keeps its values", async (t) => {
+  const [line = ""] = await linesFor(t, ["a.mp4?v=1"], { ignoreQuery: ["session"] });
+  assert.match(line, /, add v to ignoreQuery/);
+});
 
 test("nothing is suggested for a listed URL, a small file, another name or another folder", async (t) => {
   const urls = ["a.mp4", "icon.png?v=1", "b.mp4?v=1", "a-2.mp4", "thumbs/a.mp4", "/ads/a.mp4", "data:,a.mp4"];

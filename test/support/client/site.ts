@@ -9,6 +9,7 @@ import { Rivulet } from "#sdk/entries/index.ts";
 import { webCryptoSha256 } from "#sdk/platform/crypto.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
+import { forgetSaid } from "#test/support/forget-said.ts";
 import { startTestOrigin, type TestOrigin } from "../test-origin.ts";
 import { waitFor } from "../wait-for.ts";
 import { MemoryNetwork } from "./memory-network.ts";
@@ -84,6 +85,7 @@ export async function openSite(
   });
   const network = new MemoryNetwork();
   const visitors: Rivulet[] = [];
+  forgetSaid();
   // Problems are shown on the console, which a test run need not repeat.
   for (const level of ["error", "info"] as const) t.mock.method(console, level, () => undefined);
   t.after(async () => {

@@ -1,6 +1,7 @@
 import { Emitter } from "../base/emitter.ts";
 import type { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
+import { warnOfThrow } from "../platform/console.ts";
 import type { QualityStats } from "./quality/quality-stats.ts";
 import type { RivuletStats } from "./stats/statistics.ts";
 
@@ -35,7 +36,7 @@ export interface RivuletEvents {
 
 /** A listener that throws is reported on the console, and breaks nothing else. */
 export function pageEmitter(): Emitter<RivuletEvents> {
-  return new Emitter((error) => console.error("[rivulet] A listener threw:", error));
+  return new Emitter((error) => warnOfThrow("A listener", error));
 }
 
 const STATS_INTERVAL_MS = second / 2;

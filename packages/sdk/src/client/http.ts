@@ -1,5 +1,6 @@
 import { concatBytes } from "../base/bytes.ts";
 import { isInstance } from "../base/realms.ts";
+import { isPersonalHeader } from "../platform/origin/personal.ts";
 import { resolveUrl } from "../platform/urls.ts";
 import type { FileRates } from "./deadlines.ts";
 import type { Playback, RivuletRequestInit } from "./segments/playback.ts";
@@ -62,10 +63,9 @@ export function plainGet(
   const range = headers.get("range");
   headers.delete("range");
   const sent = Object.fromEntries([...headers, ...new Headers(init?.playback?.report)]);
-  headers.delete("accept");
   for (const [name] of new Headers(init?.playback?.report)) headers.delete(name);
-  // Any other header may change the origin's response.
-  if ([...headers.keys()].some((name) => !isAuthHeader(name, authHeaders))) return undefined;
+  if ([...headers.keys()].some((name) => isPersonalHeader(name) && !isAuthHeader(name, authHeaders)))
+    return undefined;
   const settings = SETTINGS.map((name) => [
     name,
     init?.[name] ?? (request as RequestInit | undefined)?.[name],

@@ -86,7 +86,7 @@ export interface Hooks extends DiscoveryHooks, ContentHooks, Partial<Provided> {
   /** A content was opened or closed. The newest comes last. */
   onContents?(all: readonly OpenManifest[]): void;
   /** A player has requested media. `video`: the URL of a playlist, or of a media element's file. */
-  onVideo?(video: string): void;
+  onVideo?(video: string, requested: string): void;
   /** A player has requested a segment of this content. */
   onSegment?(content: ContentId): void;
   /** See `Rivulet.stopSeeding`. The playlist is in `stoppedTitles` already. */

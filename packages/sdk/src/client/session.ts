@@ -139,7 +139,7 @@ export class Session implements PluginSession {
     const { environment, debug } = this.parts;
     const { url, signal } = request;
     let { playback } = request;
-    this.#played(isSegment(request) ? playback?.playlist : playback && url);
+    this.#played(isSegment(request) ? playback?.playlist : playback && url, url);
     // Hashes are worth no wait where no peer may send.
     if (playback && !this.parts.policy.connects) playback = afterSetup(playback, playback.dueInMs);
     const loading = this.manifests.need(url);
@@ -152,7 +152,7 @@ export class Session implements PluginSession {
 
   /** See `Rivulet.keep`. */
   async keep(segment: LoadedSegment): Promise<void> {
-    this.#played(segment.playback?.playlist);
+    this.#played(segment.playback?.playlist, segment.url);
     if (segment.timing && !segment.hashed)
       this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
     await this.segments.keep(segment);
@@ -220,8 +220,8 @@ export class Session implements PluginSession {
     });
   }
 
-  #played(video: string | undefined): void {
-    if (video) for (const hook of this.hooks) hook.onVideo?.(video);
+  #played(video: string | undefined, url: string): void {
+    if (video) for (const hook of this.hooks) hook.onVideo?.(video, url);
   }
 
   /** Listens to the signaling server and the page. The function that it returns stops that. */

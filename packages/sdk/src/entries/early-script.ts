@@ -17,6 +17,9 @@ import { watchXhrs } from "../site/early/xhr.ts";
 
 const tag = document.currentScript;
 const canShare = webRtcSupported() && attempt(() => navigator.serviceWorker);
+const isFirstScript = document.scripts[0] === tag;
+// A framework that hydrates the whole document expects only its own elements before the end of the head.
+tag?.remove();
 if (tag && canShare && !earlyScript()) start(tag.dataset);
 
 function start(dataset: DOMStringMap): void {
@@ -49,12 +52,12 @@ function start(dataset: DOMStringMap): void {
     leading = given;
     takeOverAll();
   };
-  const link: EarlyScript = { started: started.resolve, lead };
-  Object.assign(window, { [EARLY_SCRIPT]: link });
-
   watchFetches({ files, patience, onDownload });
   watchXhrs(files);
+  const { worker } = dataset;
   // Safari's players decide for themselves when to load.
-  if (dataset.worker && !navigator.vendor.startsWith("Apple"))
-    holdPlayers({ files, worker: dataset.worker, patience });
+  const hasPlayers = worker && !navigator.vendor.startsWith("Apple");
+  const held = hasPlayers ? holdPlayers({ files, worker, patience, isFirstScript }) : undefined;
+  const link: EarlyScript = { started: started.resolve, lead, holds: (player) => held?.has(player) ?? false };
+  Object.assign(window, { [EARLY_SCRIPT]: link });
 }

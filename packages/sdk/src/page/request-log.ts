@@ -2,8 +2,9 @@ import { MIB } from "../base/bytes.ts";
 import { isInstance } from "../base/realms.ts";
 import { observeTimings, type Timing } from "../platform/loads.ts";
 import { isMarked } from "../platform/origin/mark.ts";
-import { isPersonal } from "../platform/origin/personal.ts";
+import { personalHeader } from "../platform/origin/personal.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
+import { wrap, xhrPrototype } from "../platform/wrap.ts";
 
 const MAX_PERSONAL = 1000;
 const MAX_TIMINGS = 5000;
@@ -24,6 +25,8 @@ export interface TappedRequest {
 export class RequestLog {
   /** What must not be seeded. */
   readonly personal = new Set<string>();
+  /** The header that makes each of them personal. */
+  readonly personalHeaders = new Map<string, string>();
   /** The browser's own buffer has room for 250. */
   readonly timings: Timing[] = [];
   /** Of those, the ones that a waiting page has counted. */
@@ -48,52 +51,48 @@ export class RequestLog {
     observeTimings((timing) => this.timings.length < MAX_TIMINGS && this.timings.push(timing), {
       buffered: true,
     });
-    after(window, "fetch", (sent: Promise<Response>, _, [input, init]: Parameters<typeof fetch>) => {
+    wrap(window, "fetch", (send: () => Promise<Response>, _, [input, init]: Parameters<typeof fetch>) => {
+      const sent = send();
       const request = isInstance(input, Request) ? input : undefined;
       const {
         method = request?.method ?? "GET",
         headers = request?.headers,
         cache = request?.cache,
       } = init ?? {};
-      return this.#onRequest(method, request?.url ?? input, { headers: new Headers(headers), sent, cache });
+      const tapped = { headers: new Headers(headers), sent, cache };
+      return this.#onRequest(method, request?.url ?? input, tapped) ?? sent;
     });
-    const { prototype } = XMLHttpRequest;
+    const prototype = xhrPrototype();
     const opened = new WeakMap<XMLHttpRequest, [method: string, url: unknown, Omit<TappedRequest, "url">]>();
-    after(prototype, "open", (_, sent: XMLHttpRequest, [method, url]: [string, unknown]) => {
+    wrap(prototype, "open", (open, sent: XMLHttpRequest, [method, url]: [string, unknown]) => {
       opened.set(sent, [method, url, { headers: new Headers(), sent }]);
+      return open();
     });
-    after(prototype, "setRequestHeader", (_, xhr: XMLHttpRequest, header: [string, string]) => {
+    wrap(prototype, "setRequestHeader", (set, xhr: XMLHttpRequest, header: [string, string]) => {
+      const result = set();
       opened.get(xhr)?.[2].headers.append(...header);
+      return result;
     });
-    after(prototype, "send", (_, xhr: XMLHttpRequest) => {
+    wrap(prototype, "send", (send, xhr: XMLHttpRequest) => {
+      const result = send();
       const request = opened.get(xhr);
       if (request) this.#onRequest(...request);
+      return result;
     });
   }
 
-  #onRequest(method: string, address: unknown, request: Omit<TappedRequest, "url">): unknown {
+  #onRequest(
+    method: string,
+    address: unknown,
+    request: Omit<TappedRequest, "url">,
+  ): Promise<Response> | undefined {
     const url = parseUrl(String(address), pageUrl())?.href;
     if (!url?.startsWith("http") || !/^get$/i.test(method)) return;
-    if (isPersonal(request.headers) && this.personal.size < MAX_PERSONAL) this.personal.add(url);
+    const header = personalHeader(request.headers);
+    if (header && this.personal.size < MAX_PERSONAL) {
+      this.personal.add(url);
+      this.personalHeaders.set(url, header);
+    }
     return this.listener({ ...request, url });
   }
-}
-
-/** Calls `observe` after each call of a method. Its result, if there is one, replaces the method's; its errors are dropped. */
-function after<Result, Self, Arguments>(
-  owner: object,
-  name: string,
-  observe: (result: Result, self: Self, args: Arguments) => unknown,
-): void {
-  const apply = (method: () => Result, self: Self, args: unknown[]): unknown => {
-    const result: Result = Reflect.apply(method, self, args);
-    try {
-      return observe(result, self, args as Arguments) ?? result;
-    } catch {
-      // Invalid arguments, which the method reports itself.
-      return result;
-    }
-  };
-  // Fails silently where the page has frozen the method.
-  Reflect.set(owner, name, new Proxy(Reflect.get(owner, name), { apply }));
 }

@@ -151,7 +151,7 @@ export interface SiteOptions {
   /** `required`: nothing starts before `Rivulet.allow()`. Default `given`. */
   readonly consent?: "required";
   /**
-   * By default the engine starts when there is a peer, after a player's first frame. `eager` starts it with the page: for
+   * By default the engine starts when there is a peer, after a video's first frame. `eager` starts it with the page: for
    * early large files, or to give lone visitors the store. `lazy` waits up to 10 s for a first frame even without a player;
    * other requests end that wait.
    *

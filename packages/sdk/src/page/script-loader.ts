@@ -51,11 +51,11 @@ export class ScriptLoader implements Loader {
     return { rel: "modulepreload", href, integrity: this.tag?.integrity ? `sha256-${hashes[file]}` : "" };
   }
 
-  /** Has the browser fetch something. */
+  /** Has the browser fetch something. The element does not stay in the page. */
   add(attributes: Partial<HTMLLinkElement | HTMLScriptElement>, name = "link"): void {
-    document.head.append(
-      Object.assign(document.createElement(name), { nonce: this.tag?.nonce ?? "" }, attributes),
-    );
+    const element = Object.assign(document.createElement(name), { nonce: this.tag?.nonce ?? "" }, attributes);
+    for (const type of ["load", "error"]) element.addEventListener(type, () => element.remove());
+    document.head.append(element);
   }
 
   /** @throws RivuletError `unsupported-browser`. Browsers log the cause themselves, and do not tell the page. */

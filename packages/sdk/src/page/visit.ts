@@ -1,4 +1,5 @@
 import {
+  BEGIN_MS,
   engineBufferMs,
   engineLoadMs,
   fixedWaitMs,
@@ -12,25 +13,33 @@ import type { PlayerState } from "../client/quality/measured-media.ts";
 import type { RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
 import { setupWaitMs } from "../client/setup-wait.ts";
 import { warnInConsole } from "../platform/console.ts";
-import { deferred, within } from "../platform/timers.ts";
+import { deferred, resultWithin, sleep, within } from "../platform/timers.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 import { Symptoms } from "./advice/symptoms.ts";
 import type { AwakePage, PageParts } from "./awake-page.ts";
+import { firstFrames } from "./first-frames.ts";
 import type { Obstacle } from "./obstacle.ts";
 import type { Spill } from "./presence/held-segments.ts";
 import { WaitingPage, type WaitingSite } from "./presence/waiting-page.ts";
 import type { SharedRivulet, TabEnvironment } from "./shared-rivulet.ts";
 import { VisitState } from "./visit-state.ts";
 
-/** Decides when an instance loads its engine, and stands in for it until then. A script tag and a module differ in `open`. */
+/**
+ * Decides when an instance loads its engine, and stands in for it until then. A script tag and a module differ in `open`.
+ *
+ * A visit has three moments. At `start` it does only what a player's first request needs. After that request it connects to the
+ * signaling server. After the first frame it loads further scripts.
+ */
 export abstract class Visit extends VisitState implements TabEnvironment {
   hasConsent = false;
   /** Set while the page could share. */
   declare symptoms: Symptoms | undefined;
   #rivulet!: SharedRivulet;
   readonly #started = deferred();
+  /** A player has sent its first request, or the page has other work. */
+  readonly #begun = deferred();
   readonly #woken = deferred();
   /** A player has so much buffered that loading the engine does not stall it. */
   readonly #ahead = deferred();
@@ -77,6 +86,8 @@ export abstract class Visit extends VisitState implements TabEnvironment {
         ({ serveStored }) => serveStored(this),
         () => undefined,
       );
+    if (this.options.manifest || this.siteOptions.worker) this.#begun.resolve();
+    else void within(BEGIN_MS, this.#begun.promise).then(this.#begun.resolve);
     // A video's start from before the visitor's consent is never reported.
     for (const start of this.media.seen.values()) if (start.playingMs) delete start.sinceMs;
     if (this.isWanted || this.page.signal.aborted) this.wake();
@@ -92,6 +103,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   wake(): void {
     this.isWanted = true;
+    this.#begun.resolve();
     if (!this.hasConsent || this.page.signal.aborted) return;
     this.wokenAt ||= performance.now();
     this.#woken.resolve();
@@ -108,6 +120,8 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     const waitMs = playback ? setupWaitMs(playback) : Number.POSITIVE_INFINITY;
     const timeoutAt = performance.now() + waitMs;
     if (playback) {
+      // In a later task, when the request has been sent.
+      void sleep(1).then(this.#begun.resolve);
       this.waiting?.played(url, segment);
       this.symptoms?.lookSoon();
       this.hasPlayer = true;
@@ -115,6 +129,8 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       if (this.#isLazy && playback.dueInMs <= engineBufferMs(this.#engineLoadMs, playback)) return false;
       this.#ahead.resolve();
       if (!(await this.#wantsEngine(waitMs / 2))) return false;
+      if (!this.wokenAt && !(await resultWithin(timeoutAt - performance.now(), this.#firstFrame())))
+        return false;
     }
     // A cost that both groups pay would not show in the verdict.
     if (this.waiting?.presence.group === "control") return false;
@@ -125,6 +141,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   /** Settles when the page turns out to be alone or is awake, and at this time at the latest. */
   async settled(timeoutAt: number): Promise<void> {
+    this.#begun.resolve();
     if (!this.hasConsent || !(await this.#wantsEngine(timeoutAt - performance.now()))) return;
     this.wake();
     await this.#whenAwake(timeoutAt);
@@ -159,6 +176,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   }
 
   close(): void {
+    this.#begun.resolve();
     this.waiting?.stop();
     this.held.take();
     for (const plugin of this.plugins.splice(0)) plugin.close();
@@ -191,15 +209,17 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   }
 
   get #isLazy(): boolean {
-    return this.siteOptions.engineStart === "lazy" || (this.hasPlayer && this.waiting !== undefined);
+    return this.siteOptions.engineStart === "lazy" || this.waiting !== undefined;
   }
 
   #wait(): void {
     const wake = () => this.#wakeAfterFirstFrame();
     const explain = (obstacle: Obstacle) => this.explain(obstacle);
-    const waiting = new WaitingPage(this.options, { wake, explain }, this.#checked, this.waitingSite);
+    const mayConnect = Promise.all([this.#checked, this.#begun.promise]);
+    const waiting = new WaitingPage(this.options, { wake, explain }, mayConnect, this.waitingSite);
     this.waiting = waiting;
     const loadReports = async () => {
+      await this.#begun.promise;
       await this.#firstFrame();
       if (this.isWanted || waiting.isStopped) return;
       const { start } = await this.scripts.load("waiting-reports");
@@ -214,8 +234,14 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     void this.#firstFrame().then(() => this.wake());
   }
 
-  async #firstFrame(): Promise<void> {
-    if (this.#isLazy) await within(LAZY_START_MS, this.#ahead.promise);
+  /** Resolves when further scripts delay no video's start, and no player's next segment. */
+  async #firstFrame(): Promise<true> {
+    const settle = async () => {
+      if (this.hasPlayer || this.siteOptions.engineStart === "lazy") await this.#ahead.promise;
+      await firstFrames(new Set([...this.media.seen.keys(), ...document.querySelectorAll("video")]));
+    };
+    if (this.#isLazy) await within(LAZY_START_MS, settle());
+    return true;
   }
 
   async #wantsEngine(timeoutMs: number): Promise<boolean> {

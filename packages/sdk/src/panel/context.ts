@@ -25,6 +25,8 @@ export interface PanelSource {
 export interface Snapshot extends Pick<PanelSource, "stats" | "state" | "sharing"> {
   /** Why the page saves nothing. */
   readonly found: readonly Advice[];
+  /** The page lets its files wait for peers. */
+  readonly isPatient?: boolean;
 }
 
 /** One part of the panel. */

@@ -1,4 +1,5 @@
 import { second } from "../base/time.ts";
+import { fixedWaitMs } from "../client/deadlines.ts";
 import { SYMPTOMS, type Symptoms } from "../page/advice/symptoms.ts";
 import { html } from "../platform/dom.ts";
 import type { Advice } from "../protocol/advice/causes.ts";
@@ -55,6 +56,7 @@ export function openPanel(
     log.element,
   );
   const symptoms = (source as { readonly [SYMPTOMS]?: Symptoms })[SYMPTOMS];
+  const isPatient = fixedWaitMs(symptoms?.page.options ?? {}) !== undefined;
   let mistakes: readonly Advice[] = [];
   const draw = () => {
     const { state, stats, sharing, error } = source;
@@ -62,7 +64,7 @@ export function openPanel(
       ? [{ cause: "not-running", why: error.message, fix: "" }]
       : mistakes;
     setText(ownPeer, shortPeer(stats.peer));
-    for (const part of parts) part.update({ state, stats, sharing, found });
+    for (const part of parts) part.update({ state, stats, sharing, found, isPatient });
   };
   const update = () => {
     void symptoms?.look().then((found) => {

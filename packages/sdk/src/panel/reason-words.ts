@@ -28,12 +28,15 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
     why: "Die Bytes wurden angefordert, bevor Peers gefragt werden konnten.",
     video: "Beim Start und Spulen kann ein Player nicht warten. Bleibt der Anteil hoch, mehr puffern.",
     files: "Dateien mit patienceMs länger auf Peers warten lassen, oder später anfordern.",
+    patientFiles:
+      "Beim ersten Besuch lädt der Browser Bilder und Dateien unter 4 MiB, bevor Rivulet läuft. Bildern data-rivulet statt src geben, andere Dateien nach Rivulet.controlled anfordern.",
   }),
   "too-slow": byContent({
     label: "Peers zu langsam",
     why: "Peers hätten zu spät geliefert.",
     video: "Mehr puffern, oder weiter hinter einer Live-Kante spielen.",
     files: "Für Dateien maxSlowdown erhöhen.",
+    patientFiles: "Mehr Besucher müssen online sein, oder Dateien länger warten.",
   }),
   "too-small": {
     label: "Zu klein",
@@ -77,7 +80,7 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
 /** The panel's words for each reason, such as `why:alone`, in English and German. */
 export const REASON_WORDS = Object.fromEntries(
   (Object.keys(GERMAN) as FallbackReason[]).flatMap((reason) =>
-    (["label", "why", "advice", "video", "files"] as const).map((text) => [
+    (["label", "why", "advice", "video", "files", "patientFiles"] as const).map((text) => [
       `${text}:${reason}`,
       [REASON_TEXTS[reason][text], GERMAN[reason][text]],
     ]),

@@ -47,9 +47,12 @@ export function reasonsPart({ words, bytes, percent }: PanelContext): Part {
       // Only the reasons have translations.
       const word = (kind: string) =>
         (words as Partial<Record<string, string>>)[`${kind}:${explanation.cause}`];
-      const content = pageNotes().segment ? "video" : "files";
+      const forFiles = (now.isPatient ? word("patientFiles") : undefined) ?? word("files");
       setText(why, word("why") ?? explanation.why ?? "");
-      setText(advice, word(content) ?? word("advice") ?? explanation.fix ?? "");
+      setText(
+        advice,
+        (pageNotes().segment ? word("video") : forFiles) ?? word("advice") ?? explanation.fix ?? "",
+      );
       note.classList.toggle("low", offloadRatio < LOW_OFFLOAD);
       table.update(
         rankReasons(originReasons).map(([reason, count]) => ({ reason, count, share: count / originBytes })),

@@ -106,7 +106,8 @@ export function chooseWords(
     options.language ?? preferred.map(primaryTag).find((tag) => LANGUAGES.includes(tag)) ?? "en";
   const column = Math.max(0, LANGUAGES.indexOf(primaryTag(language)));
   // A site's own advice for a reason holds for every kind of content.
-  const own = (key: string) => options.words?.[key.replace(/^(video|files):/, "advice:") as keyof Words];
+  const own = (key: string) =>
+    options.words?.[key.replace(/^(video|files|patientFiles):/, "advice:") as keyof Words];
   const words = Object.entries(TABLE).map(([key, texts]) => [key, own(key) ?? texts[column] ?? texts[0]]);
   return { language, words: { ...Object.fromEntries(words), ...options.words } };
 }

@@ -1,10 +1,31 @@
 import type { ErrorCode, PlainError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
+import { pageShared } from "./page-shared.ts";
 
-/** Logs an error to the console, for the site's owner. */
+/** The causes that the console has. */
+const said = (): Set<unknown> => pageShared("said", new Set());
+
+export function hasSaid(cause: string): boolean {
+  return said().has(cause);
+}
+
+/** Writes to the console once for each cause, whichever of the page's scripts finds it. */
+export function say(
+  cause: string,
+  text: string,
+  level: "info" | "warn" | "error" = "warn",
+  ...details: unknown[]
+): void {
+  if (!hasSaid(cause)) console[level](`[rivulet] ${text}`, ...details);
+  said().add(cause);
+}
+
+/** Logs an error to the console each time, for the site's owner. Its advice is not repeated after it. */
 export function warnInConsole(error: unknown): void {
-  const { name, code, message } = Object(error) as PlainError & Error;
+  const { name, code, message, advice } = Object(error) as PlainError &
+    Error & { advice?: { cause: string } };
   console.error(`[rivulet] ${name === "RivuletError" ? `${code}: ${message}` : error}`);
+  if (advice) said().add(advice.cause);
 }
 
 /** As `warnInConsole`, for a mistake that no caller or listener gets as an error. */
@@ -12,15 +33,19 @@ export function warnOfMistake(code: ErrorCode, message: string): void {
   warnInConsole(`${code}: ${message}`);
 }
 
-const otherVersions = new Set<string>();
-
 /** Warns once per script that it is from another release. The scripts of 0.1.0 report no version. */
 export function warnOfOtherVersion(script: string, version = "0.1.0"): void {
-  if (version === VERSION || otherVersions.has(script)) return;
-  otherVersions.add(script);
-  warnInConsole(
+  if (version === VERSION) return;
+  say(
+    script,
     `This page mixes Rivulet ${VERSION} with ${script} of ${version}. Serve all scripts from one release; if you already do, this browser has cached an older script.`,
+    "error",
   );
+}
+
+/** For a function of the page, which may throw something else each time. */
+export function warnOfThrow(what: string, error: unknown): void {
+  console.error(`[rivulet] ${what} threw:`, error);
 }
 
 /** What a listener throws is the page's own error, and must not stop Rivulet. */
@@ -28,11 +53,7 @@ export function reportListenerError(error: unknown): void {
   (globalThis.reportError ?? console.error)(error);
 }
 
-let hasWarnedOfDestroyed = false;
-
 /** The video still plays, so nobody would notice. */
 export function warnOfDestroyed(): void {
-  if (hasWarnedOfDestroyed) return;
-  hasWarnedOfDestroyed = true;
-  console.warn("[rivulet] A player uses a destroyed Rivulet, so nothing is shared. Destroy only the player.");
+  say("destroyed", "A player uses a destroyed Rivulet, so nothing is shared. Destroy only the player.");
 }

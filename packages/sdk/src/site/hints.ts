@@ -2,6 +2,7 @@ import { KIB } from "../base/bytes.ts";
 import type { ManifestIndex } from "../client/manifest/manifest-index.ts";
 import type { Plugin } from "../client/plugin.ts";
 import { parameterNames, withoutParameters } from "../content/url-query.ts";
+import { say } from "../platform/console.ts";
 
 /** Smaller files, such as icons, have common names and save little. */
 const MIN_BYTES = 16 * KIB;
@@ -12,12 +13,14 @@ const ATTRIBUTES = {
   mirrors: "data-mirrors",
 } as const;
 
+type UrlOptions = { readonly [Option in keyof typeof ATTRIBUTES]?: readonly unknown[] | undefined };
+
 /** A listed URL, and the option by which an unlisted one would name it. */
 type Candidate = readonly [listed: string, option: keyof typeof ATTRIBUTES, values: readonly string[]];
 
 export const hints: Plugin = {
   start({ parts: { options, environment }, manifests }) {
-    const urlHints = new UrlHints(options.manifest || environment.pageUrl);
+    const urlHints = new UrlHints(options.manifest || environment.pageUrl, options);
     return {
       onMissed(url, mayBeMedia) {
         if (manifests.listing(url, mayBeMedia)) return;
@@ -33,9 +36,10 @@ export const hints: Plugin = {
  */
 export class UrlHints {
   readonly #manifestUrl: string;
-  readonly #suggested = new Set<string>();
+  readonly #options: UrlOptions;
 
-  constructor(manifestUrl: string) {
+  constructor(manifestUrl: string, options: UrlOptions = {}) {
+    this.#options = options;
     this.#manifestUrl = manifestUrl;
   }
 
@@ -46,14 +50,18 @@ export class UrlHints {
     for (const [listed, option, values] of this.#candidates(manifest, url)) {
       const index = manifest.find(listed);
       if (index === undefined) continue;
-      if (this.#suggested.has(option) || manifest.resource(index).sizeBytes <= MIN_BYTES) return;
-      this.#suggested.add(option);
+      if (manifest.resource(index).sizeBytes <= MIN_BYTES) return;
       // Without the query, which may be a credential.
       const shown = url.replace(/\?.*/s, "?…");
-      console.info(
-        `[rivulet] ${shown} is not in the manifest and comes from the origin. If it always has the same bytes as ${manifest.listedUrl(index)}, set ${option}: ${JSON.stringify(values)} (${ATTRIBUTES[option]}="${values.join(",")}").`,
+      const fix = this.#options[option]?.length
+        ? `add ${values.join(", ")} to ${option} (${ATTRIBUTES[option]})`
+        : `set ${option}: ${JSON.stringify(values)} (${ATTRIBUTES[option]}="${values.join(",")}")`;
+      const why = `${shown} is not in the manifest and comes from the origin.`;
+      return say(
+        option,
+        `${why} If it always has the same bytes as ${manifest.listedUrl(index)}, ${fix}.`,
+        "info",
       );
-      return;
     }
   }
 

@@ -236,6 +236,16 @@ export const MISTAKES: readonly Mistake[] = [
     check: false,
   },
   {
+    name: "an unknown header on the request for a large file",
+    html:
+      RIVULET.replace("data-signal", 'data-manifest="/rivulet.json" data-signal') +
+      GAME.replace('"/game.data"', '"/game.data", { headers: { "x-tenant": "7", traceparent: "00" } }'),
+    hasGame: "listed",
+    says: /SITE\/game.data is requested with the header "x-tenant"/,
+    cause: "personal-request",
+    check: false,
+  },
+  {
     name: "a player with an engine of its own",
     html: VIDEO + RIVULET + ADAPTER + OWN_ENGINE.replace("CONFIG", "{}"),
     says: /none of Rivulet's adapters.* give it (rivuletHls\(\))/,

@@ -4,7 +4,7 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFile
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import type { Browser, BrowserContext, Page } from "puppeteer-core";
+import type { Browser, BrowserContext, GoToOptions, Page } from "puppeteer-core";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { runCli } from "#test/support/cli/run-cli.ts";
 import { watchedPage } from "#test/support/pages/watched-page.ts";
@@ -65,7 +65,7 @@ export interface Setup {
   readonly host?: string;
   readonly isOneBrowser?: boolean;
   /** The site has the large file `game.data`, and no video. */
-  readonly hasGame?: boolean;
+  readonly hasGame?: boolean | "listed";
   /** Earlier viewers have had the server download segments, and saved nothing. */
   readonly isBudgetSpent?: boolean;
   readonly policy?: object;
@@ -116,19 +116,21 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   const html = `<!doctype html><meta charset="utf-8">${csp}<link rel="icon" href="data:,">${setup.html ?? GUIDE}`;
   writeFileSync(join(folder, "index.html"), local(html).replaceAll("SIGNAL", server.url));
   if (setup.hasGame) writeFileSync(join(folder, "game.data"), randomBytes(5e6));
+  if (setup.hasGame === "listed") await runCli(["manifest", folder, "--out", join(folder, "rivulet.json")]);
   if (setup.isBudgetSpent) await spendBudget(httpUrl(server, "/segments"), `${cdn.url}/video`);
   if (setup.isServerStopped) await server.close();
   const url = `${site.url.replace("127.0.0.1", setup.host ?? "127.0.0.1")}/`;
 
   return {
     site,
+    cdn,
     server,
     log: log.lines,
     leave,
     /** The reverse of what is done to a `Setup`. */
     general: (text: string) =>
       text.replaceAll(cdn.url, "CDN").replaceAll(site.url, "SITE").replaceAll(server.url, "SIGNAL"),
-    async visit(): Promise<Visitor> {
+    async visit(options?: GoToOptions): Promise<Visitor> {
       // The HTTP cache of a private window takes no large file.
       const isOrdinary = setup.isOneBrowser || (setup.hasGame && opened.length === 0);
       const context = isOrdinary
@@ -136,7 +138,7 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
         : await shared.browser.createBrowserContext();
       const { page, consoleLines } = await watchedPage(context);
       opened.push(isOrdinary ? page : context);
-      await page.goto(`${url}#${opened.length}`, { timeout: 60_000 });
+      await page.goto(`${url}#${opened.length}`, { timeout: 60_000, ...options });
       return { page, lines: () => consoleLines.filter((line) => line.startsWith("[rivulet]")) };
     },
     /** The failures and warnings of `rivulet check`. */

@@ -76,7 +76,7 @@ export async function openPreparedSite(
     await chromium.close();
     await Promise.all([origin.close(), signaling.close()]);
   });
-  const consoles: (readonly string[])[] = [];
+  const consoles = new Map<Page, readonly string[]>();
 
   /** A first visit, unless `context` is that of an earlier one. */
   const visit = async (path: string, context?: BrowserContext): Promise<Page> => {
@@ -85,7 +85,7 @@ export async function openPreparedSite(
     const { page, consoleLines } = await watchedPage(own, (opened) =>
       withoutTimeLimits(opened).then(() => nearOrigin(opened)),
     );
-    consoles.push(consoleLines);
+    consoles.set(page, consoleLines);
     await page.goto(origin.url + path, { waitUntil: "domcontentloaded" });
     return page;
   };
@@ -93,9 +93,12 @@ export async function openPreparedSite(
     ...{ folder, origin, visit },
     /** Its HTTP cache is on disk. That of the other contexts refuses large files. */
     profile: chromium.browser.defaultBrowserContext(),
+    consoleOf: (page: Page) => (consoles.get(page) ?? []).filter((line) => !CANCELLED.test(line)),
     /** Rivulet's lines on all consoles, and uncaught errors. */
     complaints: () =>
-      consoles.flat().filter((line) => /^(\[rivulet\]|\w*Error)/.test(line) && !CANCELLED.test(line)),
+      [...consoles.values()]
+        .flat()
+        .filter((line) => /^(\[rivulet\]|\w*Error)/.test(line) && !CANCELLED.test(line)),
     /** A visitor with Chromium whose engine has these listed URLs, on `empty.html`. */
     async holder(urls: readonly string[]): Promise<Page> {
       const context = await chromium.browser.createBrowserContext();

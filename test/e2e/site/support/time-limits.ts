@@ -3,7 +3,7 @@
 import type { Page } from "puppeteer-core";
 
 /** Code after which a `sleep` or a `within` takes a minute, if its `ms` meet this condition. Their callbacks are the browser's own. */
-function extending(condition: string): string {
+export function extending(condition: string): string {
   return `;{
     const native = setTimeout;
     const isLimit = (run, ms) => ${condition} && String(run).includes("[native code]");

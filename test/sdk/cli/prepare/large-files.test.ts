@@ -35,7 +35,7 @@ async function prepared(t: TestContext, files: Record<string, string | number>, 
   return { stdout, pages, tagOf, filesOf };
 }
 
-test("a loader's files are found by their names, and the tag runs before that loader and no earlier", async (t) => {
+test("a loader's files are found by their names, and the tag runs before all scripts", async (t) => {
   const loader =
     '<script>const build = "Build"; load(build + "/game.loader.js", build + "/game.data.br")</script>';
   const { stdout, pages, tagOf, filesOf } = await prepared(t, {
@@ -52,7 +52,7 @@ test("a loader's files are found by their names, and the tag runs before that lo
     "photo.jpg": LARGE,
   });
   assert.equal(filesOf(), "/Build/game.wasm /Build/game.data.br");
-  assert.ok(pages["index.html"]?.includes(`theme()</script>${tagOf()}${loader}`));
+  assert.ok(pages["index.html"]?.includes(`${tagOf()}<script>theme()</script>${loader}`));
   assert.doesNotMatch(tagOf() ?? "", /defer|async|data-worker/);
   assert.equal(tagOf("about.html"), undefined);
   assert.match(stdout, /Saves +on a first page, if a peer has loaded it: Build\/game\.wasm \(5/);

@@ -169,10 +169,10 @@ test("a wall of players does not cause a report for each segment", (t) => {
   assert.ok(reports.length <= 1 + 12 + 4, `${reports.length} reports in a minute`);
 });
 
-test("a title has no query, credentials or declared token, and fits into a report", () => {
+test("a title has no query, credentials or declared token, fits into a report, and is empty if excluded", () => {
   const titleOf = (url: string, given = {}) =>
-    reportedTitle(url, {
-      offer: { for: () => ({ origins: [], ignoreQuery: [], ignorePath: ["/s-[^/]+"] }) },
+    reportedTitle(url, "https://cdn.example/media/1.ts", {
+      offer: { info: undefined, for: () => ({ origins: [], ignoreQuery: [], ignorePath: ["/s-[^/]+"] }) },
       options: checkOptions({ signal: "wss://signal.example", ...given }, "https://www.example/"),
     });
   assert.equal(
@@ -182,4 +182,6 @@ test("a title has no query, credentials or declared token, and fits into a repor
   assert.equal(titleOf("https://cdn.example/play?id=7", { streamId: () => "Alps" }), "Alps");
   assert.equal(titleOf("data:application/x-mpegurl,%23EXTM3U"), "");
   assert.equal(titleOf(`https://cdn.example/${"a".repeat(500)}`).length, 200);
+  for (const exclude of [["/alps.m3u8"], ["/media/**"]])
+    assert.equal(titleOf("https://cdn.example/alps.m3u8", { exclude }), "");
 });

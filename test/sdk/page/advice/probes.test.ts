@@ -29,10 +29,7 @@ test("the probe alone shows the service that two viewers' URLs differ in a sessi
     await rivulet.destroy();
     assert.deepEqual(serviceRequests(), []);
     notes.segment = { url, playback: { dueInMs: 0, playlist: origin.url + FILM } };
-    Object.assign(globalThis, { document: {} });
-    const advice = new Probes({ signal: server.url }).service(`viewer-${session}`, 2);
-    Reflect.deleteProperty(globalThis, "document");
-    return advice;
+    return new Probes({ signal: server.url }).service(`viewer-${session}`, 2);
   }
 
   assert.notEqual((await adviceFor(1234567890))?.cause, "urls-differ");

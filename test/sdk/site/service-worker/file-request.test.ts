@@ -18,7 +18,7 @@ test("an element's same-origin request may be served", () => {
   assert.deepEqual(fileRequestOf(request(), ORIGIN), { url: URL_A, range: null });
   const fetched = request({ mode: "cors", credentials: "same-origin" });
   assert.deepEqual(fileRequestOf(fetched, ORIGIN), { url: URL_A, range: null });
-  for (const cache of ["default", "force-cache"] as const)
+  for (const cache of ["default", "force-cache", "no-cache"] as const)
     assert.ok(fileRequestOf(request({ cache }), ORIGIN), cache);
 });
 
@@ -40,6 +40,18 @@ test("headers that browsers add by themselves change nothing", () => {
   assert.ok(fileRequestOf(request({}, headers), ORIGIN));
 });
 
+test("tracing headers change nothing", () => {
+  for (const name of [
+    "traceparent",
+    "tracestate",
+    "baggage",
+    "sentry-trace",
+    "x-b3-traceid",
+    "x-datadog-trace-id",
+  ])
+    assert.ok(fileRequestOf(request({}, { [name]: "1" }), ORIGIN), name);
+});
+
 for (const [what, more, headers] of [
   ["another method", { method: "POST" }, {}],
   ["HEAD", { method: "HEAD" }, {}],
@@ -49,7 +61,6 @@ for (const [what, more, headers] of [
   ["one with credentials in so many words", { mode: "cors", credentials: "include" }, {}],
   ["no-store", { cache: "no-store" }, {}],
   ["reload", { cache: "reload" }, {}],
-  ["no-cache", { cache: "no-cache" }, {}],
   ["only-if-cached", { cache: "only-if-cached" }, {}],
   ["one whose page wants to see a redirect", { redirect: "manual" }, {}],
   ["one whose page wants no redirect", { redirect: "error" }, {}],
@@ -57,6 +68,7 @@ for (const [what, more, headers] of [
   ["one that says who asks", {}, { authorization: "Bearer x" }],
   ["one with a header of the page's own", {}, { "x-tenant": "7" }],
   ["one with a name that begins like a harmless one", {}, { "range-of": "7" }],
+  ["one for a version of an API", {}, { "accept-version": "2" }],
   ["one that depends on what the page has", {}, { "if-none-match": '"x"' }],
 ] as const)
   test(`the origin serves ${what}`, () => {

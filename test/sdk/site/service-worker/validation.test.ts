@@ -11,7 +11,7 @@ const PART = {
 };
 
 /** `answers`: the network's responses, one after the other; undefined for an error. */
-function stage(t: TestContext, answers: readonly (Response | undefined)[]) {
+function stage(t: TestContext, answers: readonly (Response | undefined)[], init?: RequestInit) {
   const left = [...answers];
   const asked: (string | null)[] = [];
   t.mock.method(globalThis, "fetch", async (input: string | Request, init: RequestInit = {}) => {
@@ -22,7 +22,7 @@ function stage(t: TestContext, answers: readonly (Response | undefined)[]) {
     return answer;
   });
   const heads = new OriginHeads();
-  return { heads, asked, validation: new Validation(new Request(VIDEO), listed, heads) };
+  return { heads, asked, validation: new Validation(new Request(VIDEO, init), listed, heads) };
 }
 
 const movedTo = (url: string, response: Response) =>
@@ -37,6 +37,14 @@ test("a file that was moved and is the same still is the network's: what it name
   heads.record(listed, new Headers({ etag: '"1"' }), { isListed: true, isCached: false, isConfirmed: true });
   assert.equal(await validation.revalidate(heads.get(listed) ?? assert.fail(), false), moved);
   assert.deepEqual(asked, ['"1"', null]);
+});
+
+test("a fresh file is revalidated if the request has the cache mode no-cache", async (t) => {
+  const { heads, asked, validation } = stage(t, [new Response(null, { status: 304 })], { cache: "no-cache" });
+  const headers = new Headers({ etag: '"1"', "cache-control": "max-age=600" });
+  heads.record(listed, headers, { isListed: true, isCached: false, isConfirmed: true });
+  assert.ok((await validation.revalidate(heads.get(listed) ?? assert.fail(), false)) instanceof Headers);
+  assert.deepEqual(asked, ['"1"']);
 });
 
 test("what lies packed on the server is the network's, which unpacks it", async (t) => {

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { concatBytes } from "#sdk/base/bytes.ts";
 import { RECHECK_MS } from "#signaling/services/manifests/digest-cache.ts";
 import { inVirtualTime } from "#test/support/client/virtual-site.ts";
+import { forgetSaid } from "#test/support/forget-said.ts";
 import { fullTest } from "#test/support/full.ts";
 import { bytesOf } from "../../../support/client/sample.ts";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "../../../support/client/stream-site.ts";
@@ -131,6 +132,7 @@ fullTest("viewers of different titles stay alone", async (t) => {
 
 test("a token that would keep viewers apart gets a hint with the rule", async (t) => {
   const { film, viewer } = await openStream(t, {});
+  forgetSaid();
   const info = t.mock.method(console, "info", () => undefined);
   const query = "auth=3f9a0c77d1e24b68";
   await viewer().load(`${FILM}?${query}`, withQuery(film("/film", 3), query));
@@ -141,6 +143,7 @@ test("a token that would keep viewers apart gets a hint with the rule", async (t
 
 test("a title whose names resemble those of the page's manifest gets no hint at a rule", async (t) => {
   const { film, viewer } = await openStream(t, {});
+  forgetSaid();
   const info = t.mock.method(console, "info", () => undefined);
   const segments = film("/v1.0", 1, () => "video.bin");
   await viewer({ manifest: "/rivulet.json" }).load("/v1.0/index.m3u8", segments);

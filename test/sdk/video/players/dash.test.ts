@@ -3,6 +3,7 @@ import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import type { MediaPlayerClass } from "dashjs";
 import { rivuletDash } from "#sdk/video/players/dash.ts";
+import { forgetSaid } from "#test/support/forget-said.ts";
 import { Attempt, FakeDashPlayer, fragmentOf } from "../../../support/players/dash-fakes.ts";
 import { FakeSource, mediaAt, settled, watchTimers } from "../../../support/players/segment-fakes.ts";
 
@@ -302,6 +303,7 @@ test("preloaded segments are due as if playback began now, for each new source",
 });
 
 test("low-latency video, which dash.js loads itself, is reported once", (t) => {
+  forgetSaid();
   const said = t.mock.method(console, "info", () => undefined);
   const { events } = attachedWithEvents();
   const complete = (mediaType: string, availabilityTimeComplete: boolean) =>

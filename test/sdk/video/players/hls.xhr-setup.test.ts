@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import Hls, { type FragmentLoaderContext, type HlsConfig, LoadStats } from "hls.js";
 import { rivuletHls } from "#sdk/video/players/hls.ts";
+import { forgetSaid } from "#test/support/forget-said.ts";
 import { FakeSource, settled, withGlobals } from "../../../support/players/segment-fakes.ts";
 
 /** The part of an XMLHttpRequest that hls.js uses here. */
@@ -160,6 +161,7 @@ test("a subclass sends a request for text itself, and one with a header of the p
 
 test("a subclass that replaces the sending keeps its requests, and the console names the fix once", async (t) => {
   withGlobals(t, BROWSER);
+  forgetSaid();
   const said = t.mock.method(console, "info", () => undefined);
   class Sender extends Hls.DefaultConfig.loader {
     openAndSendXhr(): void {

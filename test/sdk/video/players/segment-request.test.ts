@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sharedRequest } from "#sdk/video/players/segment-request.ts";
+import { forgetSaid } from "#test/support/forget-said.ts";
 import { withGlobals } from "../../../support/players/segment-fakes.ts";
 
 const shared = (headers: Record<string, string>, url = "/film/1.m4s", withCredentials = false) =>
@@ -33,6 +34,7 @@ test("a request with cookies to another site is left to the player", (t) => {
 
 test("headers and cookies that authHeaders names are passed on, and the console names the option for others", (t) => {
   withGlobals(t, { location: new URL("https://www.example/film.html") });
+  forgetSaid();
   const info = t.mock.method(console, "info", () => undefined);
   const request = {
     url: "https://cdn.example/1.m4s",

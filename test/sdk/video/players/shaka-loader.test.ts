@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { rivuletShaka } from "#sdk/video/players/shaka.ts";
+import { forgetSaid } from "#test/support/forget-said.ts";
 import { FakeSource, settled, watchTimers } from "../../../support/players/segment-fakes.ts";
 import { CODES, FakePlayer, FakeShaka, ShakaError } from "../../../support/players/shaka-fakes.ts";
 
@@ -117,6 +118,7 @@ test("a response with an error status is reported with its text and headers, and
 });
 
 test("a request that fails, and a body that breaks off, are left to Shaka's own plugin", async (t) => {
+  forgetSaid();
   const warn = t.mock.method(console, "warn", () => undefined);
   const { library, player, source } = attached(t);
   const refused = player.request([URI]);

@@ -5,6 +5,7 @@ import { ref } from "@vue/reactivity";
 import type shaka from "shaka-player";
 import { rivuletShaka } from "#sdk/video/players/shaka.ts";
 import type { ShakaPlugin, ShakaRequestFilter } from "#sdk/video/players/shaka-api.ts";
+import { forgetSaid } from "#test/support/forget-said.ts";
 import { FakeSource, mediaAt, settled, watchTimers } from "../../../support/players/segment-fakes.ts";
 import {
   APPLICATION,
@@ -104,6 +105,7 @@ for (const hasFetch of [true, false]) {
 }
 
 test("a page's own plugin for http stays, and the console reports once that Rivulet is not used", async (t) => {
+  forgetSaid();
   const said = t.mock.method(console, "info", () => {});
   const library = new FakeShaka();
   let calls = 0;

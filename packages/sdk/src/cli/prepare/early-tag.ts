@@ -10,7 +10,7 @@ import type { PageUrls } from "./page-urls.ts";
 const SHARED = ["data-manifest", "nonce", "charset", "data-rivulet-prepared"];
 
 /**
- * Adds the tag for `rivulet-early.js`, before the scripts that load large files. False if it would be of no use.
+ * Adds the tag for `rivulet-early.js`, before the page's own scripts. False if it would be of no use.
  * @param tag the attributes of the page's tag for `rivulet.js`
  */
 export function addEarlyTag(
@@ -45,7 +45,7 @@ export function addEarlyTag(
   const isBlocking = holdsPlayers || !loads.scripts.every(isDeferred);
   if (!isBlocking) attributes.set("defer", "");
   const html = `<script${formatAttributes(attributes)}></script>`;
-  if (isBlocking) head.insertBefore(loads.scripts[0], html);
+  if (isBlocking) head.insertBeforeScripts(html);
   else head.insertBeforeDeferred(html);
   return true;
 }

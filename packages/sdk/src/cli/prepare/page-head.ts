@@ -7,6 +7,7 @@ export class PageHead {
   /** No script may begin before this position. */
   readonly #start: number;
   readonly #end: number;
+  readonly #firstScript: Element | undefined;
   /** The first module or deferred script. */
   readonly #deferred: Element | undefined;
   /** The line break and the indentation before the last child. */
@@ -26,6 +27,7 @@ export class PageHead {
       ...leading.map((meta) => locationOf(meta).endOffset),
     );
     this.#start = start;
+    this.#firstScript = children.find((one) => one.tagName === "script");
     this.#deferred = children.find((one) => one.tagName === "script" && runsLate(one));
     const last = children.at(-1);
     const { startOffset = 0, endOffset = 0 } = last ? locationOf(last) : {};
@@ -38,6 +40,10 @@ export class PageHead {
   /** Last, where frameworks that hydrate the whole document tolerate it, and on its own line if the others are. */
   append(html: string): void {
     this.#page.replace(this.#end, this.#end, this.#indent + html);
+  }
+
+  insertBeforeScripts(html: string): void {
+    this.insertBefore(this.#firstScript, html);
   }
 
   /** Modules and deferred scripts run in the order of the document. */

@@ -1,4 +1,5 @@
 import { canonicalUrl, type IgnoreRules, withoutSession } from "../../content/stream-urls.ts";
+import { warnOfThrow } from "../../platform/console.ts";
 import type { GivenOptions } from "../options.ts";
 import type { Playback } from "./playback.ts";
 
@@ -47,7 +48,7 @@ function ownName(streamId: GivenOptions["streamId"], playlist: string): string |
     const name = streamId?.(playlist);
     return typeof name === "string" && name !== "" ? name : undefined;
   } catch (error) {
-    console.error("[rivulet] `streamId` threw:", error);
+    warnOfThrow("`streamId`", error);
     return undefined;
   }
 }

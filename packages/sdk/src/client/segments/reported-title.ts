@@ -1,22 +1,30 @@
 import type { IgnoreRules } from "../../content/stream-urls.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import { MAX_TITLE_LENGTH } from "../../protocol/signaling/report.ts";
+import { servedResources } from "../manifest/served-resources.ts";
 import type { CheckedOptions } from "../options.ts";
+import { titleExclusion } from "./exclusions.ts";
 import type { ServiceOffer } from "./service-offer.ts";
 import { StreamNames } from "./stream-names.ts";
 
 const NO_RULES: IgnoreRules = { ignoreQuery: [], ignorePath: [] };
 
 /**
- * A video's name in reports: the one under which its viewers meet. A query may hold a login, and is left out. Empty for a
- * playlist that the page has made itself, as a `blob:` or `data:` URL.
+ * A video's name in reports: the one under which its viewers meet. A query may hold a login, and is left out. Empty for an
+ * excluded title, and for a playlist that the page has made itself, as a `blob:` or `data:` URL.
+ * @param requested one of its segments
  */
 export function reportedTitle(
   url: string,
-  { offer, options }: { readonly offer: Pick<ServiceOffer, "for">; readonly options: CheckedOptions },
+  requested: string,
+  {
+    offer,
+    options,
+  }: { readonly offer: Pick<ServiceOffer, "for" | "info">; readonly options: CheckedOptions },
 ): string {
   const { href = "" } = parseUrl(url, "") ?? {};
   if (!/^(https?|ipfs):/.test(href)) return "";
+  if (titleExclusion(options)(offer.info, requested, href) || !servedResources(options)(requested)) return "";
   const { title } = new StreamNames(href, offer.for(href) ?? NO_RULES, options);
   return shortTitle(title);
 }

@@ -38,7 +38,7 @@ function setUp(context: SessionContext): Hooks {
         for (const [peer, answeredAt] of pending)
           if (answeredAt <= failedBefore && pending.delete(peer)) account.add("dials", 1);
       }),
-    onVideo: (video) => reporter?.played(video, () => reportedTitle(video, context)),
+    onVideo: (video, requested) => reporter?.played(video, () => reportedTitle(video, requested, context)),
     mayReceive({ from, signal }) {
       if (isAnswer(signal) && !pending.has(from) && pending.size < MAX_PENDING) pending.set(from, now());
       return true;

@@ -1,11 +1,13 @@
 // `rivulet-advice.js` finds out why a page with `Symptoms` saves nothing, and says so.
 
+import { fixedWaitMs } from "../../client/deadlines.ts";
 import { pageNotes } from "../../client/page-notes.ts";
+import { hasSaid, say } from "../../platform/console.ts";
 import { type Advice, CAUSES } from "../../protocol/advice/causes.ts";
 import { ownTabs } from "../../protocol/advice/player-advice.ts";
 import { adviceOfProblem } from "../../protocol/advice/problems.ts";
 import { rankCauses } from "../../protocol/advice/rank.ts";
-import { inspectBuffer, inspectFile, inspectPlayer } from "./inspection.ts";
+import { inspectBuffer, inspectFile, inspectPlayer, inspectRequest } from "./inspection.ts";
 import { Probes } from "./probes.ts";
 import { isSharing, LOOKS_FOR_PEERS, type Symptoms } from "./symptoms.ts";
 
@@ -15,7 +17,6 @@ export { VERSION as version } from "../../base/version.ts";
 const REASONS_WITH_PEERS = /^(too-early|too-slow|not-on-peers)$/;
 
 const PROBES = new WeakMap<Symptoms, Probes>();
-const said = new Set<string>();
 
 export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   const notes = pageNotes();
@@ -26,19 +27,17 @@ export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   const problems = symptoms.problems.filter(({ code }) => code !== "peers-unreachable" || peers.length === 0);
   const logged = [notes.advice, ...problems.map(adviceOfProblem)].filter((advice) => advice !== undefined);
   const found = [...logged, ...own.filter((advice) => advice !== undefined)];
-  const [first] = rankCauses({ found, originBytes, content: notes.segment ? "video" : "files" });
+  const files = fixedWaitMs(symptoms.page.options) === undefined ? "files" : "patientFiles";
+  const [first] = rankCauses({ found, originBytes, content: notes.segment ? "video" : files });
   // A visitor's tabs are nothing for the owner to fix.
   notes.cause = CAUSES.find((name) => name === first?.cause && name !== "own-tabs");
-  if (!first || logged.some(({ why, fix }) => (why + fix).includes(first.why))) return found;
+  if (!first || logged.some((advice) => advice === first)) return found;
   const isIdle = symptoms.looksWithPeers >= LOOKS_FOR_PEERS && peerBytes + uploadedBytes === 0;
-  if (found.length > 0 || (isIdle && said.size === 0 && REASONS_WITH_PEERS.test(first.cause)))
-    say(first, peerBytes > 0 ? "Little" : "Nothing");
+  const { cause, why, fix } = first;
+  const text = `${peerBytes > 0 ? "Little" : "Nothing"} comes from peers (${cause}). ${why} ${fix}`;
+  if (found.length > 0) say(cause, text);
+  else if (isIdle && !CAUSES.some(hasSaid) && REASONS_WITH_PEERS.test(cause)) say("idle-peers", text);
   return found;
-}
-
-function say({ cause, why, fix }: Advice<string>, amount: string): void {
-  if (!said.has(cause)) console.warn(`[rivulet] ${amount} comes from peers (${cause}). ${why} ${fix}`);
-  said.add(cause);
 }
 
 /** What takes a request to find out. */
@@ -58,11 +57,12 @@ function probe(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
 }
 
 async function inspect(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
-  const { segment, advice } = pageNotes();
-  if (!segment) return advice ? [] : [inspectPlayer(symptoms), await inspectFile(symptoms)];
+  const { segment, advice, suspected } = pageNotes();
+  if (!segment)
+    return advice ? [] : [inspectPlayer(symptoms), await inspectFile(symptoms), inspectRequest(symptoms)];
   const { page, looksWithPeers } = symptoms;
   return [
-    looksWithPeers >= LOOKS_FOR_PEERS ? inspectBuffer(segment.playback) : undefined,
+    looksWithPeers >= LOOKS_FOR_PEERS ? (suspected ?? inspectBuffer(segment.playback)) : undefined,
     // All pages of a site meet in the swarm of its manifest, whatever they play.
     page.waiting?.presence.hasOwnTab && !page.options.manifest ? ownTabs() : undefined,
   ];

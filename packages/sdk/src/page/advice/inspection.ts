@@ -10,6 +10,7 @@ import {
   fileUnlisted,
   type Library,
   nativePlayback,
+  personalRequest,
   plainVideo,
   playerBypass,
   playerTooEarly,
@@ -74,6 +75,15 @@ function delayOf(script: Element | null): string | undefined {
   return ["defer", "async", 'type="module"'].find((attribute) => script?.matches(`[${attribute}]`));
 }
 
+export function inspectRequest({ file, personalHeader }: Symptoms): Advice | undefined {
+  return file && personalHeader ? personalRequest(withoutQuery(file.url), personalHeader) : undefined;
+}
+
+/** A query may be a credential. */
+function withoutQuery(url: string): string {
+  return url.replace(/[?#].*/s, "");
+}
+
 export async function inspectFile({
   unlistedFile: file,
   page,
@@ -84,8 +94,7 @@ export async function inspectFile({
   const { originBytes, storeBytes, peer } = rivulet.stats;
   // With a script tag, the Service Worker may share it, and the tag says so itself where there is none.
   if (PLAYLIST.test(file.url)) return "Rivulet" in window ? undefined : nativePlayback(false);
-  // A query may be a credential.
-  const url = file.url.replace(/[?#].*/s, "");
+  const url = withoutQuery(file.url);
   if (!manifest) {
     if (originBytes + storeBytes > 0) return undefined;
     if (file.isVideo) return plainVideo(url);

@@ -65,11 +65,10 @@ export class Probes {
   /** What the manifest service says of the latest segment. `round`: it may know more at a later look. */
   service(viewer: string, round: number): Promise<Advice | undefined> | undefined {
     const { signal = "", token, authHeaders } = this.#options;
-    const { segment, hasService, opening } = pageNotes();
-    if (!segment || !hasService) return undefined;
+    const { segment: latest, serviced: segment, opening } = pageNotes();
+    if (!segment || segment.playback?.playlist !== latest?.playback?.playlist) return undefined;
     return this.#once(`service ${round}`, async () => {
-      const { playback } = segment;
-      const url = new URL(segment.url, document.baseURI).href;
+      const { url, playback } = segment;
       // Without `connected`, the service downloads nothing for it.
       const wanted = [{ url, range: playback?.segments?.[0]?.range }];
       const playlist = playlistOrFolder(url, playback);

@@ -1,8 +1,9 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { fixedWaitMs } from "../../client/deadlines.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../../client/options.ts";
-import { pageNotes } from "../../client/page-notes.ts";
+import { pageNotes, playsExcluded } from "../../client/page-notes.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
 import { observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
@@ -15,7 +16,9 @@ export const SYMPTOMS = Symbol.for("rivulet.symptoms");
 const LOOK_AFTER_MS = 5 * second;
 /** As for `rivulet prepare`. */
 const LARGE_BYTES = 4 * MIB;
-/** A file without controls that is no longer than this is taken for an advert, s. */
+/** A page that lets its files wait for peers expects savings on less. */
+const PATIENT_BYTES = 1 * MIB;
+/** An advert or a teaser is no longer than this, s. */
 const MAX_ADVERT = 60;
 /** Peers that were connected at so many looks have had time to deliver. */
 export const LOOKS_FOR_PEERS = 3;
@@ -24,6 +27,8 @@ export const LOOKS_FOR_PEERS = 3;
 export interface ObservedPage {
   readonly options: GivenOptions;
   readonly hasPlayer: boolean;
+  /** Only a script tag observes the page's requests. */
+  readonly requests?: { readonly personalHeaders?: ReadonlyMap<string, string> };
   readonly waiting?:
     | {
         readonly presence: {
@@ -97,8 +102,7 @@ export class Symptoms {
     const { currentSrc: url } = video;
     if (video.paused || !video.videoWidth || isBackground(video)) return;
     if (url.startsWith("blob:")) this.#video = new WeakRef(video);
-    else if (url.startsWith("http") && (video.controls || video.duration > MAX_ADVERT))
-      this.file = { url, isVideo: true };
+    else if (url.startsWith("http") && !isClip(video)) this.file = { url, isVideo: true };
     this.lookSoon();
   }
 
@@ -134,6 +138,13 @@ export class Symptoms {
     return (page.waiting?.swarms ?? this.rivulet).lists(file.url) ? undefined : file;
   }
 
+  /** The header that has kept the large file from peers. With `authHeaders`, the owner knows. */
+  get personalHeader(): string | undefined {
+    const { file, page } = this;
+    if (!file || page.options.authHeaders || !servedResources(page.options)(file.url)) return undefined;
+    return page.requests?.personalHeaders?.get(file.url);
+  }
+
   /** A WebSocket that a CSP or a firewall blocks never closes. */
   get isOffline(): boolean {
     const { tracker } = this.rivulet.stats;
@@ -145,10 +156,11 @@ export class Symptoms {
     const { originBytes, originReasons } = stats;
     const { segment, advice } = pageNotes();
     // An error is on the console already.
-    if (isSharing(stats) || error) return false;
-    if (advice || (this.video && !segment) || this.unlistedFile) return true;
+    if (isSharing(stats) || error || playsExcluded()) return false;
+    if (advice || (this.video && !segment) || this.unlistedFile || this.personalHeader) return true;
     if (this.hasFailure && this.page.hasPlayer && originBytes === 0) return true;
-    if (!segment && !this.file && originBytes < LARGE_BYTES) return false;
+    const expectsSavingsFrom = fixedWaitMs(this.page.options) ? PATIENT_BYTES : LARGE_BYTES;
+    if (!segment && !this.file && originBytes < expectsSavingsFrom) return false;
     const hasIdlePeers = this.looksWithPeers > 1 && originBytes > 2 * (originReasons?.alone ?? 0);
     return hasIdlePeers || this.isOffline || this.problems[0] || this.page.waiting?.presence.hasOwnTab;
   }
@@ -157,6 +169,11 @@ export class Symptoms {
 /** One lucky segment must not hide a mistake for the rest of the visit. */
 export function isSharing({ peerBytes, uploadedBytes, originBytes }: Rivulet["stats"]): boolean {
   return peerBytes + uploadedBytes > originBytes / 10;
+}
+
+/** A short file is a page's main video only if it has controls, plays once, and the page awaits no stream. */
+function isClip({ duration, controls, loop }: HTMLVideoElement): boolean {
+  return duration <= MAX_ADVERT && (!controls || loop || pageNotes().hlsAt !== undefined);
 }
 
 export function isBackground({ loop, controls }: HTMLVideoElement): boolean {

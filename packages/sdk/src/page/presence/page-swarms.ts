@@ -2,6 +2,7 @@ import type { ContentId } from "../../base/ids.ts";
 import { LAZY_START_MS, liveWindowMs } from "../../client/deadlines.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../../client/options.ts";
+import { pageNotes } from "../../client/page-notes.ts";
 import {
   type CanonicalNames,
   canonicalNames,
@@ -48,7 +49,7 @@ interface SegmentListing extends CanonicalNames {
 export class PageSwarms {
   /** By the page's own manifest. */
   lists: Listing = () => false;
-  /** The name of the stream that was played last. */
+  /** The name of the stream that was played last; empty if that is excluded. */
   title = "";
   /** That stream is excluded, or has no hashes. */
   isUnlisted = false;
@@ -82,7 +83,9 @@ export class PageSwarms {
     this.#offered = offered;
     const { playlist, title, canonical, service, isExcluded } = this.listingOf(url, playback);
     const liveMs = playback?.live && liveWindowMs(playback);
-    this.title = title;
+    // Reports have the title.
+    this.title = isExcluded ? "" : title;
+    if (isExcluded) pageNotes().excluded = playlist;
     // No engine would start without the page's manifest.
     this.isUnlisted = isExcluded || Boolean(options.manifest && !(await this.loadOwn()));
     if (this.isUnlisted) return undefined;

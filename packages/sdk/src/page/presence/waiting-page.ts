@@ -31,11 +31,11 @@ export class WaitingPage {
   #isLate = false;
   #leave = (): void => undefined;
 
-  /** `options`: with an absolute `manifest`. `checked`: the page connects only once its options are known to be valid. */
+  /** `options`: with an absolute `manifest`. The page connects only once `mayConnect` has resolved. */
   constructor(
     options: GivenOptions,
     events: WaitingEvents,
-    checked: Promise<unknown> | undefined,
+    mayConnect: Promise<unknown> | undefined,
     site: WaitingSite | undefined,
   ) {
     const { manifest } = options;
@@ -45,8 +45,7 @@ export class WaitingPage {
     this.presence = presence;
     this.swarms = new PageSwarms(options, (...joined) => presence.join(...joined));
     const start = async () => {
-      // In a later task, so that a player's first request is not held up.
-      await Promise.all([presence.identity, checked]);
+      await Promise.all([presence.identity, mayConnect]);
       if (this.isStopped) return;
       watchPageAway(() => this.#leave(), enter, this.#stopped.signal);
       enter();

@@ -30,6 +30,7 @@ const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> 
   "no-hashes": () => ({ why: REASON_TEXTS["not-listed"].why, fix: SEE_PAGE }),
   "plain-video": player.plainVideo,
   "file-unlisted": player.fileUnlisted,
+  "personal-request": player.personalRequest,
   "peers-unreachable": () => ({ why: REASON_TEXTS["no-route"].why, fix: REASON_TEXTS["no-route"].advice }),
   "short-buffer": player.shortBuffer,
   "hashing-paused": server.hashingPaused,

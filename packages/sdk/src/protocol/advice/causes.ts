@@ -21,6 +21,7 @@ export const CAUSES = [
   "no-hashes",
   "plain-video",
   "file-unlisted",
+  "personal-request",
   "peers-unreachable",
   "short-buffer",
   "hashing-paused",

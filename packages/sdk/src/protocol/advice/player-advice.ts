@@ -91,6 +91,14 @@ export function fileUnlisted(url = "a large file"): Advice {
   };
 }
 
+export function personalRequest(url = "A large file", header?: string): Advice {
+  return {
+    cause: "personal-request",
+    why: `${url} is requested with ${header ? `the header "${header}"` : "a header"}, which may be a credential, so it is not shared.`,
+    fix: "If the file is public, request it without that header.",
+  };
+}
+
 export function shortBuffer(isLive = false): Advice {
   return {
     cause: "short-buffer",

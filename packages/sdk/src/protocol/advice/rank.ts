@@ -19,7 +19,8 @@ export function rankCauses({
   const mistakes = CAUSES.flatMap((name) => found.find((advice) => advice?.cause === name) ?? []);
   const reasons = rankReasons(originBytes).map(([cause]) => {
     const text = REASON_TEXTS[cause];
-    return { cause, why: text.why, fix: (content && text[content]) ?? text.advice };
+    const fix = content && (text[content] ?? (content === "patientFiles" ? text.files : undefined));
+    return { cause, why: text.why, fix: fix ?? text.advice };
   });
   return [...mistakes, ...reasons];
 }

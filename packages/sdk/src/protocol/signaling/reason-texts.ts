@@ -1,6 +1,7 @@
 import type { FallbackReason, OriginBytesByReason } from "./report.ts";
 
-export type ContentKind = "video" | "files";
+/** `patientFiles`: of a page that lets its files wait for peers. */
+export type ContentKind = "video" | "files" | "patientFiles";
 
 /** What a site's owner is told about a reason. */
 export interface ReasonText {
@@ -13,10 +14,12 @@ export interface ReasonText {
   /** In place of `advice`, where the content is known to be of this kind. */
   readonly video?: string;
   readonly files?: string;
+  /** In place of `files`. */
+  readonly patientFiles?: string;
 }
 
 /** For content of an unknown kind, the advice is that for both. */
-export function byContent(text: Required<Omit<ReasonText, "advice">>): ReasonText {
+export function byContent(text: Omit<ReasonText, "advice"> & Record<"video" | "files", string>): ReasonText {
   return { ...text, advice: `${text.video} ${text.files}` };
 }
 
@@ -47,12 +50,15 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
     why: "The bytes were requested before peers could be asked for them.",
     video: "A player cannot wait at startup and after a seek. If this share stays high, let it buffer more.",
     files: "Let files wait longer for peers with patienceMs, or request them later.",
+    patientFiles:
+      "On a first visit, the browser loads images and files under 4 MiB before Rivulet runs. Give an image data-rivulet in place of src, and request other files after Rivulet.controlled.",
   }),
   "too-slow": /* @__PURE__ */ byContent({
     label: "Peers too slow",
     why: "Peers would have delivered too late.",
     video: "Let the player buffer more, or play further behind a live edge.",
     files: "Raise maxSlowdown for files.",
+    patientFiles: "More visitors have to be online, or files have to wait longer.",
   }),
   "too-small": {
     label: "Too small",

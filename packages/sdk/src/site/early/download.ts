@@ -1,9 +1,13 @@
 import { attempt } from "../../base/attempt.ts";
 import { concatBytes, MIB } from "../../base/bytes.ts";
-import { type BodyPart, bodyPartOf } from "../../page/tabs/resumable-body.ts";
+import { second } from "../../base/time.ts";
+import type { BodyPart } from "../../page/tabs/resumable-body.ts";
 
 /** So much is kept for an engine that has not started yet. A download that is further on stays with the origin. */
 const MAX_UNVERIFIED_BYTES = 48 * MIB;
+
+/** The origin's rate is measured over at least this time, and at most twice as long. */
+const RATE_WINDOW_MS = second / 2;
 
 const BODY_READERS = ["arrayBuffer", "blob", "bytes", "json", "text"].filter(
   (name) => name in Response.prototype,
@@ -16,18 +20,20 @@ export class Download {
   readonly head: Response;
   /** What the page gets. */
   readonly response: Response;
-  /** When the headers arrived, by `performance.now()`. */
-  readonly since = performance.now();
   /** From the origin, decoded. */
   receivedBytes = 0;
   /** The origin's response was cancelled for another source. */
   isTakenOver = false;
   readonly #abort: AbortController;
+  /** When the headers arrived, by `performance.now()`. */
+  readonly #since = performance.now();
+  /** How much had arrived at the beginnings of the last two windows. */
+  #marks = [{ at: this.#since, bytes: 0 }];
   readonly #unread: Uint8Array[] = [];
   /** The latest bytes from the origin; undefined once no takeover is possible. */
   #unverified: Uint8Array[] | undefined = [];
   #unverifiedBytes = 0;
-  #origin: BodyPart | undefined;
+  #origin: ReadableStreamDefaultReader<Uint8Array> | undefined;
   #rest: BodyPart | undefined;
   #reading: Promise<void> | undefined;
   #end: { readonly error?: unknown } | undefined;
@@ -43,6 +49,13 @@ export class Download {
   /** Another source may still continue it. */
   get isOpen(): boolean {
     return this.#unverified !== undefined;
+  }
+
+  /** The origin's mean rate, or its latest if that is higher: the mean includes slow start and the page's other files. */
+  get bytesPerSecond(): number {
+    const rateSince = ({ at = this.#since, bytes = 0 }) =>
+      ((this.receivedBytes - bytes) * second) / (performance.now() - at);
+    return Math.max(rateSince({}), rateSince(this.#marks[1] ?? {}));
   }
 
   get unverifiedBytes(): number {
@@ -87,20 +100,35 @@ export class Download {
     const onChunk = (chunk: Uint8Array | undefined) => {
       if (this.isTakenOver) return;
       if (!chunk) return this.#endWith({});
+      this.#markProgress();
       this.#unread.push(chunk);
       this.#unverified?.push(chunk);
       this.receivedBytes += chunk.byteLength;
       this.#unverifiedBytes += chunk.byteLength;
       if (this.#unverifiedBytes > MAX_UNVERIFIED_BYTES) this.close();
     };
-    this.#origin ??= bodyPartOf(this.head);
-    this.#reading ??= this.#origin
-      .read()
+    this.#origin ??= this.head.body?.getReader();
+    this.#reading ??= Promise.resolve(this.#origin?.read())
+      .then((read) => read?.value)
       .then(onChunk, (error: unknown) => void (this.isTakenOver || this.#endWith({ error })))
       .finally(() => {
         this.#reading = undefined;
       });
     return this.#reading;
+  }
+
+  /** A reader for the page's own buffers, once the origin's bytes only pass through. Undefined if the browser has none. */
+  #directReader(): ReadableStreamBYOBReader | undefined {
+    if (this.isOpen || this.#unread.length > 0 || this.#reading || this.#rest || this.#end) return undefined;
+    this.#origin?.releaseLock();
+    this.#origin = undefined;
+    return attempt(() => this.head.body?.getReader({ mode: "byob" }));
+  }
+
+  #markProgress(): void {
+    const [latest] = this.#marks;
+    const at = performance.now();
+    if (latest && at >= latest.at + RATE_WINDOW_MS) this.#marks = [{ at, bytes: this.receivedBytes }, latest];
   }
 
   #endWith(end: { readonly error?: unknown }): void {
@@ -120,6 +148,31 @@ export class Download {
     });
   }
 
+  /** A page that reads into buffers of its own gets the bytes without a further allocation. */
+  async #pull(controller: ReadableByteStreamController): Promise<void> {
+    const { byobRequest: request } = controller;
+    const view = request?.view as Uint8Array<ArrayBuffer> | undefined;
+    const reader = view && this.#directReader();
+    if (reader) {
+      const { done, value } = await reader.read(view);
+      reader.releaseLock();
+      if (done) controller.close();
+      return value && request?.respondWithNewView(value);
+    }
+    const chunk = await this.#next();
+    if (!chunk) {
+      controller.close();
+      return controller.byobRequest?.respond(0);
+    }
+    if (view && chunk.byteLength <= view.byteLength) {
+      view.set(chunk);
+      return request?.respond(chunk.byteLength);
+    }
+    // The stream detaches the chunk's whole buffer.
+    const isShared = this.isOpen || chunk.byteLength !== chunk.buffer.byteLength;
+    controller.enqueue(isShared ? chunk.slice() : (chunk as Uint8Array<ArrayBuffer>));
+  }
+
   #body(): ReadableStream<Uint8Array> {
     const { signal } = this.request;
     const source = {
@@ -128,14 +181,7 @@ export class Download {
           this.#endWith({ error: signal.reason });
           controller.error(signal.reason);
         }),
-      pull: async (controller: ReadableByteStreamController) => {
-        const chunk = await this.#next();
-        // The stream detaches the chunk's whole buffer.
-        const isShared = this.isOpen || chunk?.byteLength !== chunk?.buffer.byteLength;
-        if (chunk) return controller.enqueue(isShared ? chunk.slice() : (chunk as Uint8Array<ArrayBuffer>));
-        controller.close();
-        controller.byobRequest?.respond(0);
-      },
+      pull: (controller: ReadableByteStreamController) => this.#pull(controller),
       cancel: () => {
         this.close();
         this.#abort.abort();

@@ -1,15 +1,18 @@
 import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
 import { isInstance } from "../../base/realms.ts";
+import { isPrivate } from "../../platform/origin/personal.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import { abortable } from "../../platform/timers.ts";
+import { wrap } from "../../platform/wrap.ts";
 import { fileRequestOf } from "../service-worker/file-request.ts";
 import { Download } from "./download.ts";
-import { hook } from "./hook.ts";
 import type { LargeFiles } from "./large-files.ts";
 
 /** A folder may have small files too. */
 const MIN_BYTES = 1 * MIB;
+
+type Send = (...others: unknown[]) => Promise<Response>;
 
 export interface FetchParts {
   readonly files: LargeFiles;
@@ -25,29 +28,31 @@ export function watchFetches(parts: FetchParts): void {
     downloads.set(download.response, download);
     parts.onDownload(download);
   };
-  hook(window, "fetch", (send: typeof fetch, _, [input, init]: Parameters<typeof fetch>) => {
-    const request = attempt(() => largeRequest(parts.files, input, init));
-    return request ? download(request, send, { ...parts, onDownload }) : (send as () => Promise<Response>)();
+  wrap(window, "fetch", (send: Send, _, [input, init]: Parameters<typeof fetch>) => {
+    const request = largeRequest(parts.files, input, init);
+    if (!request) return send();
+    const { url, referrer, referrerPolicy } = request;
+    // A library that has wrapped `fetch` before gets the kind of arguments that the page gave.
+    const target = isInstance(input, Request) || isInstance(init, Request) ? request : url;
+    const sendUntil = (signal: AbortSignal) =>
+      send(target, { ...init, signal, ...(target === request && { referrer, referrerPolicy }) });
+    return download(request, sendUntil, { ...parts, onDownload });
   });
   for (const name of ["compileStreaming", "instantiateStreaming"])
-    hook(
-      globalThis.WebAssembly ?? {},
-      name,
-      async (compile, _, [source, ...rest]: [object, ...unknown[]]) => {
-        const response = await source;
-        const download = downloads.get(response);
-        if (!download || download.head.bodyUsed) return compile(response, ...rest);
-        // Browsers cache compiled code only for a response of their own, so that is compiled unless it gets cancelled.
-        try {
-          return await compile(download.head.clone(), ...rest);
-        } catch (error) {
-          if (!download.isTakenOver) throw error;
-          return await compile(response, ...rest);
-        } finally {
-          if (!download.response.bodyUsed) download.response.body?.cancel().catch(() => undefined);
-        }
-      },
-    );
+    wrap(globalThis.WebAssembly, name, async (compile, _, [source, ...rest]: [object, ...unknown[]]) => {
+      const response = await source;
+      const download = downloads.get(response);
+      if (!download || download.head.bodyUsed) return compile(response, ...rest);
+      // Browsers cache compiled code only for a response of their own, so that is compiled unless it gets cancelled.
+      try {
+        return await compile(download.head.clone(), ...rest);
+      } catch (error) {
+        if (!download.isTakenOver) throw error;
+        return await compile(response, ...rest);
+      } finally {
+        if (!download.response.bodyUsed) download.response.body?.cancel().catch(() => undefined);
+      }
+    });
 }
 
 /** Undefined unless it is a plain request for a whole file that the tag names. */
@@ -68,21 +73,25 @@ export function largeRequest(
   return isPlain && !isPreloaded ? request : undefined;
 }
 
-async function download(request: Request, send: typeof fetch, parts: FetchParts): Promise<Response> {
-  const { url, signal, referrer, referrerPolicy } = request;
+async function download(
+  request: Request,
+  send: (signal: AbortSignal) => Promise<Response>,
+  parts: FetchParts,
+): Promise<Response> {
+  const { url, signal } = request;
   signal.throwIfAborted();
   if (parts.patience) await abortable(parts.patience, signal);
   const abort = new AbortController();
   signal.addEventListener("abort", () => abort.abort(signal.reason));
-  const known = parts.files.announce(url, false);
-  const head = await send(request, { signal: abort.signal, referrer, referrerPolicy });
+  const known = parts.files.announce(url, false).catch(() => undefined);
+  const head = await send(abort.signal);
   const { status, headers, redirected } = head;
-  if (status !== 200 || redirected || Number(headers.get("content-length") ?? MIN_BYTES) < MIN_BYTES)
-    return head;
+  const isSmall = Number(headers.get("content-length") ?? MIN_BYTES) < MIN_BYTES;
+  if (status !== 200 || redirected || isSmall || isPrivate(headers)) return head;
   // A Service Worker that knows the file continues it with peers itself, unless it began compressed and without them.
   const reply = await known;
   if (reply === "has-peers" || (reply === "listed" && !contentEncoding(headers))) return head;
-  const download = new Download(request, head, abort);
-  parts.onDownload(download);
-  return download.response;
+  const download = attempt(() => new Download(request, head, abort));
+  if (download) attempt(() => parts.onDownload(download));
+  return download?.response ?? head;
 }

@@ -17,6 +17,8 @@ export interface EarlyScript {
   /** The Service Worker serves this page from now on, or will not. */
   readonly started: () => void;
   lead(leading: Leading): void;
+  /** True for a player that looks as if it were loading, and has sent no request. */
+  holds?(player: HTMLMediaElement): boolean;
 }
 
 export function earlyScript(): EarlyScript | undefined {

@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { second } from "../../base/time.ts";
 import { hasRivuletName } from "../../page/service-worker-name.ts";
 import { within } from "../../platform/timers.ts";
@@ -5,6 +6,7 @@ import { trustedUrl } from "../../platform/trusted-url.ts";
 import { pageUrl } from "../../platform/urls.ts";
 import type { ToPage, ToServiceWorker } from "../service-worker/messages.ts";
 import { startedMedia } from "../started-media.ts";
+import { HeldPlayers } from "./held-players.ts";
 import type { LargeFiles } from "./large-files.ts";
 
 /** The Service Worker takes a round trip and about 60 ms to install. A player waits no longer than this for it. */
@@ -16,16 +18,19 @@ export interface PlayerParts {
   readonly files: LargeFiles;
   /** The URL of `rivulet-sw.js`. */
   readonly worker: string;
+  /** The listeners of an earlier script would get the events of a hold. */
+  readonly isFirstScript: boolean;
   /** See `FetchParts`. */
   readonly patience: Promise<void> | undefined;
 }
 
 /**
  * A `<video>` or `<audio>` that has begun to load without the Service Worker stays with the origin to its end. So one with a
- * large file loads nothing until the Service Worker controls the page, or for a short time. It keeps its source, and a call of
- * `play` starts it at once.
+ * large file loads nothing until the Service Worker controls the page, or for a short time. A call of `play` starts it
+ * at once.
  */
-export function holdPlayers({ files, worker, patience }: PlayerParts): void {
+export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerParts): HeldPlayers {
+  const held = new HeldPlayers();
   const seen = new WeakSet<HTMLMediaElement>();
   let controlled: Promise<void> | undefined;
   const check = (player: HTMLMediaElement) => {
@@ -44,9 +49,10 @@ export function holdPlayers({ files, worker, patience }: PlayerParts): void {
       return;
     controlled ??= startServiceWorker(new URL(worker, pageUrl()).href).catch(() => undefined);
     const announced = controlled.then(() => Promise.all(urls.map((url) => files.announce(url, true))));
-    if (seen.has(player) || !player.paused) return;
+    if (!isFirstScript || seen.has(player) || !isAboutToLoad(player)) return;
     seen.add(player);
-    void Promise.all([within(MAX_WAIT_MS, announced), patience]).then(hold(player));
+    held.hold(player);
+    void Promise.all([within(MAX_WAIT_MS, announced), patience]).then(() => held.release(player));
   };
   const search = (node: Node) => {
     if (!(node instanceof Element)) return;
@@ -54,8 +60,16 @@ export function holdPlayers({ files, worker, patience }: PlayerParts): void {
     (parent ? [parent] : [...node.querySelectorAll<HTMLMediaElement>("video, audio")]).forEach(check);
   };
   new MutationObserver((mutations) => {
-    for (const { addedNodes } of mutations) addedNodes.forEach(search);
+    for (const { addedNodes } of mutations) attempt(() => addedNodes.forEach(search));
   }).observe(document, { childList: true, subtree: true });
+  return held;
+}
+
+/** False for a player that has sent its request, that waits for `play`, or whose state a new load would reset. */
+function isAboutToLoad(player: HTMLMediaElement): boolean {
+  const isLoading = player.networkState === player.NETWORK_LOADING && player.currentSrc !== "";
+  if (isLoading || !player.paused || player.srcObject || player.playbackRate !== 1) return false;
+  return player.autoplay || (player.preload !== "none" && player.getAttribute("loading") !== "lazy");
 }
 
 /** The shortest TCP handshake or time to first byte of the page's own origin so far; 0 if all came from the cache. */
@@ -70,25 +84,6 @@ function roundTripMs(): number {
 
 function sourceOf(part: HTMLElement): string {
   return part.dataset.rivulet || (part.getAttribute("src") ?? "");
-}
-
-/** Keeps a player from loading. Returns how to end that. */
-function hold(player: HTMLMediaElement): () => void {
-  const preload = player.getAttribute("preload");
-  let { autoplay } = player;
-  player.autoplay = false;
-  player.preload = "none";
-  const set = (value: boolean) => {
-    autoplay = value;
-  };
-  Object.defineProperty(player, "autoplay", { get: () => autoplay, set, configurable: true });
-  return () => {
-    Reflect.deleteProperty(player, "autoplay");
-    if (autoplay) player.autoplay = true;
-    if (player.preload !== "none") return;
-    if (preload === null) player.removeAttribute("preload");
-    else player.setAttribute("preload", preload);
-  };
 }
 
 /** Settles when Rivulet's Service Worker controls the page, or will not. `rivulet.js` reports what goes wrong. */

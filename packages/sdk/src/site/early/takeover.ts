@@ -108,15 +108,13 @@ class Takeover {
     const [since, before] = [performance.now(), download.receivedBytes];
     await sleep(CHECK_EVERY_MS);
     const ms = performance.now() - since;
-    const bytesPerSecond = Math.max(this.#meanRate, ((download.receivedBytes - before) * second) / ms);
+    const bytesPerSecond = Math.max(
+      download.bytesPerSecond,
+      ((download.receivedBytes - before) * second) / ms,
+    );
     return (
       ms < 2 * CHECK_EVERY_MS && bytesPerSecond < MAX_BYTES_PER_SECOND && this.#isRestLong(bytesPerSecond)
     );
-  }
-
-  get #meanRate(): number {
-    const { receivedBytes, since } = this.#download;
-    return (receivedBytes * second) / (performance.now() - since);
   }
 
   #isRestLong(bytesPerSecond: number): boolean {
@@ -128,7 +126,7 @@ class Takeover {
     const { engine } = this.#leading.tab;
     const { listedUrl, sizeBytes } = this.#listed;
     if (!this.#isResumable) return engine.has(listedUrl);
-    if (!this.#isRestLong(this.#meanRate)) return false;
+    if (!this.#isRestLong(this.#download.bytesPerSecond)) return false;
     return (await engine.availability(listedUrl, this.#verifiedBytes, sizeBytes)) === "all";
   }
 
@@ -185,7 +183,7 @@ class Takeover {
   async #fromEngine(unverified: Uint8Array): Promise<BodyPart | undefined> {
     const { url, credentials, referrer, referrerPolicy } = this.#download.request;
     const headers = { range: `bytes=${this.#verifiedBytes}-` };
-    const rates = { origin: this.#meanRate };
+    const rates = { origin: this.#download.bytesPerSecond };
     const init: CallerInit = { headers, credentials, referrer, referrerPolicy, isRest: true, rates };
     const named = this.#listed.storedBytes === undefined ? url : decodedUrl(url);
     const response = await this.#leading.tab.engine.fetchListed(named, init);

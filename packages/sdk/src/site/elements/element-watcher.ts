@@ -1,5 +1,6 @@
 import { isInstance } from "../../base/realms.ts";
 import type { ElementServer, Serving } from "../../page/element-server.ts";
+import { wrap } from "../../platform/wrap.ts";
 
 const SELECTOR = "[data-rivulet]:not(a), [data-rivulet-srcset]";
 /** Rivulet's attributes, and the attributes by which the browser chooses a file. */
@@ -54,14 +55,12 @@ export function watchElements({ serve, onEvent }: ElementServer, root: Document)
     serveFound();
   });
 
-  const { prototype } = Element;
-  const { attachShadow } = prototype;
   // Observers do not report a shadow root that is attached to an element in the document.
-  prototype.attachShadow = function (init) {
-    const shadow = attachShadow.call(this, init);
+  wrap(Element.prototype, "attachShadow", (attach: () => ShadowRoot) => {
+    const shadow = attach();
     observe(shadow);
     return shadow;
-  };
+  });
   observe(root);
   serveFound();
   return observer;

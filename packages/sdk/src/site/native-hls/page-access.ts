@@ -1,4 +1,5 @@
 import { isInstance } from "../../base/realms.ts";
+import { say } from "../../platform/console.ts";
 
 /** The part of a media element that tells when segments are needed. */
 export type PlayingElement = Pick<
@@ -43,7 +44,7 @@ export function pageAccess(): PageAccess {
         .filter(({ initiatorType }) => initiatorType === "video" || initiatorType === "audio")
         .map(({ name }) => name),
     ],
-    explain: (message) => console.info(`[rivulet] ${message}`),
+    explain: (message) => say(message, message, "info"),
   };
 }
 

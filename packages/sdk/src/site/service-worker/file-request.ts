@@ -18,7 +18,7 @@ export function fileRequestOf(request: Request, origin: string): FileRequest | u
   if (mode === "cors" && credentials === "include") return undefined;
   // The page wants to see redirects.
   if (redirect !== "follow") return undefined;
-  if (["no-store", "reload", "no-cache", "only-if-cached"].includes(cache)) return undefined;
+  if (["no-store", "reload", "only-if-cached"].includes(cache)) return undefined;
   if (destination === "image" && [...headers.keys()].some((name) => IMAGE_HINTS.test(name))) return undefined;
   return isPersonal(headers) ? undefined : { url, range: headers.get("range") };
 }

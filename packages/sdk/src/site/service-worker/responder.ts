@@ -199,7 +199,7 @@ export class Responder {
   /** The headers of a response that the origin has not confirmed; undefined where there must be none. */
   get #headersWithoutOrigin(): Headers | undefined {
     const known = this.#parts.heads.get(this.#listed);
-    if (known && !mayBeStale(known)) return undefined;
+    if (this.#validation.isForced || (known && !mayBeStale(known))) return undefined;
     if (known && headersOf(known).has("content-type")) return headersOf(known);
     const isUsable = this.#listed.mediaType || !NEEDS_TYPE.has(this.#request.destination);
     if (!isUsable || isPrecompressed(storedUrl(this.#listed.listedUrl))) return undefined;

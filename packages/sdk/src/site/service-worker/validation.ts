@@ -13,6 +13,9 @@ import { PersistentMap } from "./persistent-map.ts";
 /** Without these, browsers send `no-cache` with a request that bypasses their own cache, and a CDN may revalidate. */
 const CACHEABLE = { "cache-control": "max-stale=0", pragma: "max-stale=0" };
 
+/** What browsers send for the cache mode `no-cache`. */
+const REVALIDATED = { ...CACHEABLE, "cache-control": "max-age=0" };
+
 /** Statuses with which a server refuses a Range header that the page may not have sent. */
 const RANGE_REFUSED = new Set([400, 416, 501]);
 
@@ -37,16 +40,21 @@ export class Validation {
     this.#heads = heads;
   }
 
+  /** The page wants no response that the origin has not confirmed for this request. */
+  get isForced(): boolean {
+    return this.#request.cache === "no-cache";
+  }
+
   /**
    * For a file that was the listed one the last time. `isPlaying`: a player has begun with it, and a video that is being
    * watched does not change.
    */
   async revalidate(known: OriginHead, isPlaying: boolean): Promise<Headers | Response> {
     const confirmed = await this.#heads.takeEarly(this.#listed);
-    if (confirmed) return confirmed;
+    if (confirmed && !this.isForced) return confirmed;
     const headers = headersOf(known);
     if (!known.isConfirmed) return this.probe();
-    if (isFresh(known) || isPlaying) return headers;
+    if ((isFresh(known) && !this.isForced) || isPlaying) return headers;
     const etag = headers.get("etag");
     // If-Modified-Since would get a 304 for the older file of a rollback.
     if (!etag) return this.probe();
@@ -140,7 +148,7 @@ export class Validation {
   fetch(own: Record<string, string>, method = "GET"): Promise<Response> {
     const { url, credentials, referrer, referrerPolicy } = this.#request;
     const accept = this.#request.headers.get("accept");
-    const headers = { ...CACHEABLE, ...(accept && { accept }), ...own };
+    const headers = { ...(this.isForced ? REVALIDATED : CACHEABLE), ...(accept && { accept }), ...own };
     const init: RequestInit = { method, headers, credentials, referrer, referrerPolicy };
     return fetchNetwork(url, { ...init, cache: "no-store", redirect: "manual" });
   }

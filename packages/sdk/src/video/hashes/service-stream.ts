@@ -75,7 +75,6 @@ export class ServiceStream implements StreamHashes {
   constructor(stream: ServedStream, parts: StreamParts) {
     const { playlist, service, isLive } = stream;
     const { options, environment, sources } = parts;
-    pageNotes().hasService = true;
     this.#stream = stream;
     this.#parts = parts;
     this.#check = new HashCheck(environment.now);
@@ -166,6 +165,7 @@ export class ServiceStream implements StreamHashes {
 
   #play(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
     const { segment, isRestart } = this.#playhead.play(url, range, playback);
+    pageNotes().serviced = { url, playback };
     if (isRestart) this.#segments.forget();
     if (segment.isNamed && !this.#isClosed) this.#meeting.played(segment.track);
     return segment;

@@ -3,7 +3,9 @@ import { second } from "../../base/time.ts";
 import { liveWindowMs, manifestTimeoutMs } from "../../client/deadlines.ts";
 import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import { type Serves, servedResources } from "../../client/manifest/served-resources.ts";
+import { pageNotes } from "../../client/page-notes.ts";
 import type { Hooks, SegmentServer } from "../../client/plugin.ts";
+import { playlistOrFolder } from "../../client/segments/canonical-names.ts";
 import { type IsExcluded, titleExclusion } from "../../client/segments/exclusions.ts";
 import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
 import type { LastingIndex } from "../../client/segments/title-index.ts";
@@ -152,7 +154,9 @@ export class Streams implements Hooks, SegmentServer {
   }
 
   #isExcluded(url: string, playback: Playback | undefined): boolean {
-    return this.#excludes(this.#parts.offer.info, url, playlistOf(playback));
+    const isExcluded = this.#excludes(this.#parts.offer.info, url, playlistOf(playback));
+    if (isExcluded || !this.#serves(url)) pageNotes().excluded = playlistOrFolder(url, playback);
+    return isExcluded;
   }
 
   /** A playlist that the page has built has no URL. The service needs none, so the segment's folder stands for it. */

@@ -1,3 +1,4 @@
+import { say } from "../../platform/console.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
 /** A player's Rivulet; undefined while there is none, and segments then come from the origin. */
@@ -12,11 +13,7 @@ export interface GuardedSource extends Required<SegmentSource> {
 }
 
 export function guardedSource(current: CurrentSource): GuardedSource {
-  let isReported = false;
-  const report = (error: unknown) => {
-    if (!isReported) console.warn("[rivulet] The player's own loader takes over:", error);
-    isReported = true;
-  };
+  const report = (error: unknown) => say("own-loader", "The player's own loader takes over:", "warn", error);
   const guard: GuardedSource["guard"] = (work) => {
     try {
       return work();

@@ -2,7 +2,8 @@ import { second } from "../../base/time.ts";
 import { isAuthHeader } from "../../client/http.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
-import { warnOfMistake } from "../../platform/console.ts";
+import { hasSaid, say, warnOfMistake } from "../../platform/console.ts";
+import { isPersonalHeader } from "../../platform/origin/personal.ts";
 import type { PlayedStream, SegmentSource } from "./segment-source.ts";
 
 /** The request that a player would send for a segment, with the changes that the page's settings made. */
@@ -28,7 +29,7 @@ const CMCD_HEADER = /^cmcd-/;
 
 /**
  * The rule of all players: peers can replace the origin only where its response does not depend on the visitor.
- * Returns undefined for a request with any header but Range, Accept and CMCD, or with cookies to another site, unless
+ * Returns undefined for a request with a header that may be a credential, or with cookies to another site, unless
  * `authHeaders` names them. The player then loads the segment itself.
  */
 export function sharedRequest(request: SegmentRequest): RivuletRequestInit | undefined {
@@ -72,7 +73,7 @@ export function isShareable(
 ): boolean {
   if (authHeaders === "unknown") return true;
   const names = [...new Headers(headers).keys()].filter(
-    (name) => name !== "range" && name !== "accept" && !CMCD_HEADER.test(name),
+    (name) => isPersonalHeader(name) && !CMCD_HEADER.test(name),
   );
   if (credentials === "include" && new URL(url, location.href).origin !== location.origin)
     names.push("cookie");
@@ -85,15 +86,12 @@ export function isShareable(
   return false;
 }
 
-const reported = new Set<string>();
-
 /** Explains on the console, once, why a player loads segments itself: the site's owner may wonder. */
 export function leftToPlayer(reason: string, fix = " Remove that setting to share them."): undefined {
-  if (reported.has(reason)) return;
-  reported.add(reason);
+  if (hasSaid(reason)) return;
   const why = `This page's player ${reason}, so those segments come from the origin, not from peers.`;
   pageNotes().advice = { cause: "player-bypass", why, fix: fix.trim() };
-  console.info(`[rivulet] ${why}${fix}`);
+  say(reason, why + fix, "info");
 }
 
 /** The first supported minor version of each major version. The package's `peerDependencies` have the same. */

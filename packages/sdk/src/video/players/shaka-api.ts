@@ -13,7 +13,9 @@ export interface ShakaPlayer {
   /** A recording that still grows. */
   isInProgress?(): boolean;
   seekRange?(): MediaRange;
-  getConfiguration?(): { readonly streaming: { readonly bufferingGoal: number } };
+  getConfiguration?(): {
+    readonly streaming: { readonly bufferingGoal: number; readonly lowLatencyMode?: boolean };
+  };
   isBuffering?(): boolean;
   getVariantTracks?(): readonly ShakaVariant[];
   addEventListener?(type: "loading" | "unloading", listener: () => void): void;

@@ -1,7 +1,10 @@
 import { second } from "../../base/time.ts";
+import { pageNotes } from "../../client/page-notes.ts";
+import type { Advice } from "../../protocol/advice/causes.ts";
+import { shortBuffer } from "../../protocol/advice/player-advice.ts";
 import { leftToPlayer } from "./segment-request.ts";
 import type { SegmentSource } from "./segment-source.ts";
-import type { ShakaContext, ShakaPlayer, ShakaRequest } from "./shaka-api.ts";
+import type { ShakaContext, ShakaPlayer } from "./shaka-api.ts";
 
 /** So many segments in a row are more than a start or a seek. */
 const LASTING_SEGMENTS = 5;
@@ -21,22 +24,25 @@ export class ShakaBypasses {
     this.#source = source;
   }
 
-  onSegment(request: ShakaRequest, context: ShakaContext | undefined, dueMs: number): void {
+  onSegment(context: ShakaContext | undefined, dueMs: number): void {
     if (!context) return this.#onDownload();
     const { segment, stream } = context;
     if (!segment || dueMs === 0) return;
     this.#hasStreamed = true;
     if (stream?.type !== "video") return;
     const player = this.#player;
-    const isChunked =
-      request.streamDataCallback && player.getManifestType?.() === "DASH" && player.isLive?.();
+    const isLiveDash = player.getManifestType?.() === "DASH" && player.isLive?.();
     const durationMs = (segment.getEndTime() - segment.getStartTime()) * second;
-    this.#atLiveEdge = isChunked && dueMs < durationMs + SPREAD_MS ? this.#atLiveEdge + 1 : 0;
-    if (this.#atLiveEdge === LASTING_SEGMENTS)
-      leftToPlayer(
-        "loads low-latency DASH segments while they are written",
-        " Set streaming.lowLatencyMode to false and play 4 segments behind the live edge, or use LL-HLS.",
-      );
+    this.#atLiveEdge = isLiveDash && dueMs < durationMs + SPREAD_MS ? this.#atLiveEdge + 1 : 0;
+    pageNotes().suspected = this.#atLiveEdge >= LASTING_SEGMENTS ? this.#liveEdgeAdvice() : undefined;
+  }
+
+  /** Neither a request nor the player tells whether the stream is low-latency DASH. */
+  #liveEdgeAdvice(): Advice {
+    const advice = shortBuffer(true);
+    if (!this.#player.getConfiguration?.().streaming.lowLatencyMode) return advice;
+    const fix = `${advice.fix} For low-latency DASH, also set streaming.lowLatencyMode to false.`;
+    return { ...advice, fix };
   }
 
   /** Offline storage names neither title nor position. Nor does a subtitle file, but that needs a loaded player. */

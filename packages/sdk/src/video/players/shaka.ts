@@ -87,7 +87,7 @@ export function rivuletShaka(
         : { ...streamOf(player), ...placeOf(context), ...targetOf(player, context) },
     });
     if (!init) return undefined;
-    bypasses.onSegment(request, context, dueMs);
+    bypasses.onSegment(context, dueMs);
     if (!context?.isPreload) playlist = init.playback?.playlist;
     const load = new ShakaSegmentLoad({
       source: guarded,

@@ -1,4 +1,4 @@
-import { setMembers } from "./xhr-response.ts";
+import { wrap } from "../../platform/wrap.ts";
 
 /** What was done to an XMLHttpRequest that is not sent yet. */
 export interface XhrChanges {
@@ -35,15 +35,13 @@ function watch<Name extends keyof XhrMethods>(
   name: Name,
   onCall: (...args: Parameters<XhrMethods[Name]>) => void,
 ): void {
-  const original: unknown = Reflect.get(XMLHttpRequest.prototype, name);
-  const value = (...args: Parameters<XhrMethods[Name]>): unknown => {
+  wrap(xhr, name, (call, _, args: Parameters<XhrMethods[Name]>) => {
     if (depth === 0) onCall(...args);
     depth++;
     try {
-      return Reflect.apply(original as () => unknown, xhr, args);
+      return call();
     } finally {
       depth--;
     }
-  };
-  setMembers(xhr, { [name]: value });
+  });
 }

@@ -1,0 +1,118 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
+import type { BrowserContext, Page } from "puppeteer-core";
+import { bytesOf } from "#test/support/client/sample.ts";
+import { casesOf } from "#test/support/full.ts";
+import { holdResponses } from "#test/support/hold-responses.ts";
+import { libraryScript } from "#test/support/page-libraries/packages.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import {
+  type BrowserName,
+  HEAD,
+  LARGE_BYTES,
+  mediaOf,
+  openPreparedSite,
+  STALL_BYTES,
+  sharedFirefox,
+} from "./support/first-visit.ts";
+import { LIBRARY_PAGES, type LibraryPage, type Order, RECORDER } from "./support/library-pages.ts";
+
+const firefox = sharedFirefox();
+
+const OUR_TAG = /<script[^>]* src="[^"]*rivulet[^>]*><\/script>/g;
+const MARK = "<!--tags-->";
+
+/** Players and images with their attributes, and the names of the other elements. Progress bars repeat theirs for each range. */
+const SNAPSHOT = `window.seen?.result !== undefined && JSON.stringify({
+  ...seen,
+  dom: [...document.querySelectorAll(":not(script[data-signal])")]
+    .map((element) => (element.matches("video, source, img") ? element.outerHTML : element.localName))
+    .filter((one, at, all) => one !== all[at - 1]),
+})`;
+
+/** The page after `rivulet prepare`, with Rivulet's tags moved before or after the library's. */
+async function openLibrarySite(t: TestContext, browser: BrowserName, page: LibraryPage, order: Order) {
+  const { library, code, body = "", file } = page;
+  const scripts = `${RECORDER}<script src="/library.js"></script>`;
+  const head = order === "before" ? scripts + MARK : MARK + scripts;
+  const site = await openPreparedSite(
+    t,
+    {
+      "index.html": `${HEAD}${head}<body><script>${code}</script>${body}`,
+      "empty.html": HEAD,
+      "library.js": await libraryScript(library),
+      [file]: file === "a.data" ? bytesOf(LARGE_BYTES) : mediaOf(t, "front.mp4"),
+    },
+    { browser: browser === "Firefox" ? await firefox() : undefined },
+  );
+  const index = join(site.folder, "index.html");
+  const html = readFileSync(index, "utf8");
+  const tags = html.match(OUR_TAG)?.join("").replace(" async", "") ?? "";
+  writeFileSync(index, html.replace(OUR_TAG, "").replace(MARK, tags));
+  return site;
+}
+
+async function compare(t: TestContext, browser: BrowserName, library: LibraryPage, order: Order) {
+  const site = await openLibrarySite(t, browser, library, order);
+  const path = `/${library.file}`;
+  const isMedia = library.file === "film.mp4";
+  /** The page's code runs while its player waits, for the origin or for the Service Worker. */
+  const open = async (name: string, context?: BrowserContext) => {
+    const release = isMedia ? holdResponses(site.origin, path, "/rivulet-sw.js") : undefined;
+    const page = await site.visit(name, context);
+    if (isMedia) await waitFor(() => page.evaluate("window.hasRun"));
+    release?.();
+    return page;
+  };
+  const observed = async (page: Page) => ({
+    page: JSON.parse(String(await page.evaluate(SNAPSHOT))),
+    console: site.consoleOf(page).filter((line) => !line.startsWith("[rivulet] Nothing comes from peers")),
+  });
+  const plainPage = await open("/index.plain.html");
+  const plain = await waitFor(() => observed(plainPage), { until: ({ page }) => page, seconds: 60 });
+  await plainPage.close();
+  const assertPlain = async (page: Page, visit: string) => {
+    const until = (seen: unknown) => isDeepStrictEqual(seen, plain);
+    await waitFor(() => observed(page), { until, seconds: 30 }).catch(async () =>
+      assert.deepEqual(await observed(page), plain, visit),
+    );
+  };
+
+  const alone = await open("/index.html");
+  await assertPlain(alone, "alone");
+  await alone.close();
+
+  await site.holder([path]);
+  const shares = library.shares.includes(order);
+  if (shares && !isMedia) site.stall([path]);
+  else site.origin.log.reset();
+  const withPeer = await open("/index.html");
+  await assertPlain(withPeer, "with a peer");
+  await waitFor(() => withPeer.evaluate("Rivulet.current.stats.peers.length > 0 && Rivulet.controlled"));
+  await assertPlain(withPeer, "with an engine");
+  // Only the Service Worker, which can use peers, requests a video in parts.
+  if (shares && isMedia)
+    for (const { range } of site.origin.log.requests(path)) assert.match(`${range}`, /\d$/);
+  else if (shares) assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
+
+  await withPeer.goto("about:blank");
+  await assertPlain(await open("/index.html", withPeer.browserContext()), "on a return");
+}
+
+/** The first three, which `npm test` runs, have the order in which a library can break or miss the most. */
+const ordersOf = ({ file }: LibraryPage): Order[] =>
+  file === "a.data" ? ["before", "after"] : ["after", "before"];
+const inFirefox = LIBRARY_PAGES.filter(({ name }) => /Video\.js|reduced|replaces|zone/.test(name));
+const CASES = [
+  ...[0, 1].flatMap((at) =>
+    LIBRARY_PAGES.map((page) => ["Chromium", page, ordersOf(page)[at] as Order] as const),
+  ),
+  ...inFirefox.map((page) => ["Firefox", page, "after"] as const),
+] as const;
+
+for (const [browser, page, order] of casesOf(CASES, 3))
+  test(`${browser}: a page with ${page.name} ${order} our tags is the same alone, with a peer and on a return`, (t) =>
+    compare(t, browser, page, order));
