@@ -50,6 +50,7 @@ const P2PML: Variant = { name: "p2pml", player: "p2pml", hasPeer: true };
 /** The first seconds of a video, for each variant in turn. */
 export async function startRound(stage: InternetStage, { slowdown, rates }: Device): Promise<Measurements> {
   const measured: Measurements[] = [];
+  let plainMs = 0;
   for (const variant of [PLAIN, ALONE, PEER, P2PML]) {
     const { path, visitor, page, seeder } = await prepareVisit(stage, variant, 0);
     if (rates) await stage.network.setRates(visitor.home, rates);
@@ -62,14 +63,16 @@ export async function startRound(stage: InternetStage, { slowdown, rates }: Devi
       AFTER_FIRST_FRAME_MS,
     );
     const { TaskDuration: mainThreadSeconds = 0 } = await page.metrics();
-    const { firstFrameMs } = await page.evaluate(() => window.bench.report());
+    const { firstFrameMs = 0 } = await page.evaluate(() => window.bench.report());
+    plainMs ||= firstFrameMs;
     await Promise.all([visitor.close(), seeder?.close()]);
     const scripts = stage.site
       .responses()
       .filter(({ address, path }) => address === visitor.address && path.endsWith(".js"));
     measured.push(
       named(variant, {
-        FirstFrameMs: Math.round(firstFrameMs ?? 0),
+        FirstFrameMs: Math.round(firstFrameMs),
+        ...(variant !== PLAIN && { FirstFrameRatio: firstFrameMs / plainMs }),
         MainThreadMs: Math.round(1000 * mainThreadSeconds),
         ScriptKB: sum(scripts.map(({ bodyBytes }) => bodyBytes)) / 1000,
       }),

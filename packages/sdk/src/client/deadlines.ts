@@ -32,8 +32,8 @@ const ESTIMATE_MARGIN = 1.02;
  * A response that peers continue has already lost time to Rivulet's scripts and to its cancellation. Its rest aims at the first
  * share of the time that `maxSlowdown` adds, and returns to the origin at the second.
  */
-const REST_TARGET_SHARE = 0.3;
-const REST_LIMIT_SHARE = 0.6;
+const REST_TARGET_SHARE = 0.4;
+const REST_LIMIT_SHARE = 0.55;
 /** The engine sends the origin request this long before a measured deadline. */
 const MEASURED_LEAD_MS = 150;
 /** Extra time that all files share, granted once per interval. */

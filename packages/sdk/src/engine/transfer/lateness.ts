@@ -15,11 +15,11 @@ export function isDownload({ want, ratio }: ActiveWant): boolean {
   return want.deadline.maxSlowdown !== undefined && ratio === undefined && want.end - want.start >= MIN_BYTES;
 }
 
-/** The part of `PlanContext` that it needs. */
 export interface LatenessContext {
   readonly now: number;
   readonly originSpeed: OriginSpeed | undefined;
-  readonly suppliers: readonly unknown[];
+  /** False while the origin sends as it would without Rivulet. A difference is then an error of the estimate. */
+  readonly isShared: boolean;
 }
 
 type State =
@@ -46,15 +46,10 @@ export class Lateness {
     return this.#state.is === "origin-only";
   }
 
-  /** The share of the allowance that is used up. */
-  get used(): number {
-    return this.#behindBytes > 0 ? Math.min(1, this.#behindBytes / this.#allowedBytes) : 0;
-  }
-
   /** `downloads`: the missing bytes of each. */
   update(
     downloads: ReadonlyMap<ActiveWant, number>,
-    { originSpeed: origin, suppliers, now }: LatenessContext,
+    { originSpeed: origin, isShared, now }: LatenessContext,
   ): void {
     const all = [...downloads];
     const before = this.#missingBytes;
@@ -72,15 +67,14 @@ export class Lateness {
       arrivedBytes += (before.get(want.want) ?? missingBytes) - missingBytes;
       restBytes += missingBytes;
     }
-    // Without a peer the origin is alone already, and a difference is an error of the estimate.
-    if (suppliers.length > 0 && bytesPerSecond > 0)
+    if (isShared && bytesPerSecond > 0)
       this.#behindBytes += ((now - this.#updatedAt) * bytesPerSecond) / second - arrivedBytes;
     this.#updatedAt = now;
     this.#missingBytes = new Map(all.map(([{ want }, missingBytes]) => [want.want, missingBytes]));
 
     const state = this.#state;
     const isLong = restBytes > (SHORT_REST_MS * bytesPerSecond) / second;
-    if (state.is === "shared" && this.used === 1 && isLong)
+    if (state.is === "shared" && this.#behindBytes > this.#allowedBytes && isLong)
       this.#state = { is: "origin-only", bytesPerSecond };
     if (state.is === "origin-only" && origin && origin.bytesPerSecond < SLOWED_SHARE * state.bytesPerSecond)
       this.#state = { is: "origin-slowed" };

@@ -66,6 +66,11 @@ function runPieces({ geometry, options }: TransferState, resource: number): numb
   return Math.ceil((RUN_BLOCKS * options.assignmentBlockBytes) / geometry.resource(resource).pieceBytes);
 }
 
+/** True for a request of more than the blocks that the plan commits to. */
+export function isLongFetch(transfer: TransferState, { resource, first, limit }: OriginFetch): boolean {
+  return limit - first > runPieces(transfer, resource);
+}
+
 /**
  * Cancelling a response loses what is in flight. Peers do not make up for that in a rest that is due this soon and is no
  * larger than this.
@@ -137,8 +142,6 @@ function uselessFetches(transfer: TransferState, cancellable: ReadonlySet<number
  * While peers are delivering, a range holds this much of the downlink's spare capacity, and at least two round trips.
  */
 const SHARED_RUN_MS = 40;
-/** On a busy device the downlink idles between short ranges. So they grow to this as a download uses up its allowance. */
-const LATE_RUN_MS = 300;
 /** The next range is requested when this share of a range is still in flight. */
 const OVERLAP = 2 / 3;
 /** CDNs bill a request like about 12 kB. After `PEERS_START_MS`, peers must save this much for each range request. */
@@ -153,7 +156,7 @@ const UNMEASURED_RUN_BYTES = 256 * KIB;
  * queue so that their packets are dropped.
  */
 function sharedRunBytes(
-  { context: { originSpeed, now }, sources, transfer }: OriginPlanInput,
+  { context: { originSpeed, now }, sources }: OriginPlanInput,
   { since }: DueWindow,
 ): number {
   if (!originSpeed) return UNMEASURED_RUN_BYTES;
@@ -166,7 +169,6 @@ function sharedRunBytes(
   return Math.max(
     MIN_RUN_BYTES,
     breakEvenBytes,
-    (transfer.wants.usedAllowance * LATE_RUN_MS * bytesPerSecond) / second,
     Math.max(SHARED_RUN_MS * leftPerSecond, 2 * responseMs * bytesPerSecond) / second,
   );
 }
@@ -199,7 +201,7 @@ function originRuns(
   let { pendingBytes } = origin;
   const streamed = new Map<number, boolean>();
   // Long downloads do not count against the limit, so that they cannot block the page's other files.
-  const isShort = ({ resource, first, limit }: OriginFetch) => limit - first <= runPieces(transfer, resource);
+  const isShort = (fetch: OriginFetch) => !isLongFetch(transfer, fetch);
   let freeSlots =
     options.maxOriginFetches - origin.active.filter(isShort).length - context.otherContents.originFetches;
   for (const { piece, window } of due) {

@@ -9,7 +9,7 @@ import type { EngineOptions } from "../options.ts";
 import type { DuePiece } from "./deadlines.ts";
 import { ExpectedBlocks } from "./expected-blocks.ts";
 import { OriginFetches } from "./origin-fetches.ts";
-import { FAR_ORIGIN_MS, type OriginRun, planOrigin } from "./origin-plan.ts";
+import { FAR_ORIGIN_MS, isLongFetch, type OriginRun, planOrigin } from "./origin-plan.ts";
 import { type ChunkRequest, planPeers } from "./peer-plan.ts";
 import { Availability, type Picker } from "./picker.ts";
 import { PieceSources, type PlanContext, type TransferState } from "./piece-sources.ts";
@@ -116,7 +116,8 @@ export class ContentTransfer implements TransferState {
       (context.suppliers.length === 0 && !context.isDiscovering) || this.#outrunsPeers(context, sources);
     const all = wants.due(this.#missing);
     const due = all.filter(({ window }) => window.kind !== "prefetch");
-    wants.reviewLateness(due, context);
+    const isShared = context.suppliers.length > 0 && !origin.active.some((one) => isLongFetch(this, one));
+    wants.reviewLateness(due, { now, originSpeed: context.originSpeed, isShared });
     const originPlan = planOrigin({ transfer: this, context, sources, due, idleSince: this.#idleSince });
     const requests = peerPlan(all, originPlan.runs);
     this.#updateIdle(requests.length + originPlan.runs.length > 0, now);

@@ -184,11 +184,6 @@ export class Wants {
     this.#lateness.update(new Map(downloads.map((active) => [active, missingBytes(active)])), context);
   }
 
-  /** See `Lateness.used`. */
-  get usedAllowance(): number {
-    return this.#lateness.used;
-  }
-
   /** True for a piece of a download that has fallen behind. */
   isLeftToOrigin(piece: number): boolean {
     return this.#lateness.isOriginOnly && this.ofResource(this.#geometry.resourceOf(piece)).some(isDownload);

@@ -1,13 +1,10 @@
 import { attempt } from "../../base/attempt.ts";
 import { concatBytes, MIB } from "../../base/bytes.ts";
-import { second } from "../../base/time.ts";
 import type { BodyPart } from "../../page/tabs/resumable-body.ts";
+import { ResponseRate } from "./response-rate.ts";
 
 /** So much is kept for an engine that has not started yet. A download that is further on stays with the origin. */
 const MAX_UNVERIFIED_BYTES = 48 * MIB;
-
-/** The origin's rate is measured over at least this time, and at most twice as long. */
-const RATE_WINDOW_MS = second / 2;
 
 const BODY_READERS = ["arrayBuffer", "blob", "bytes", "json", "text"].filter(
   (name) => name in Response.prototype,
@@ -25,10 +22,7 @@ export class Download {
   /** The origin's response was cancelled for another source. */
   isTakenOver = false;
   readonly #abort: AbortController;
-  /** When the headers arrived, by `performance.now()`. */
-  readonly #since = performance.now();
-  /** How much had arrived at the beginnings of the last two windows. */
-  #marks = [{ at: this.#since, bytes: 0 }];
+  readonly #rate = new ResponseRate(performance.now());
   readonly #unread: Uint8Array[] = [];
   /** The latest bytes from the origin; undefined once no takeover is possible. */
   #unverified: Uint8Array[] | undefined = [];
@@ -51,11 +45,9 @@ export class Download {
     return this.#unverified !== undefined;
   }
 
-  /** The origin's mean rate, or its latest if that is higher: the mean includes slow start and the page's other files. */
+  /** What the origin would sustain without Rivulet. */
   get bytesPerSecond(): number {
-    const rateSince = ({ at = this.#since, bytes = 0 }) =>
-      ((this.receivedBytes - bytes) * second) / (performance.now() - at);
-    return Math.max(rateSince({}), rateSince(this.#marks[1] ?? {}));
+    return this.#rate.bytesPerSecond(performance.now());
   }
 
   get unverifiedBytes(): number {
@@ -100,7 +92,7 @@ export class Download {
     const onChunk = (chunk: Uint8Array | undefined) => {
       if (this.isTakenOver) return;
       if (!chunk) return this.#endWith({});
-      this.#markProgress();
+      this.#rate.add(chunk.byteLength, performance.now());
       this.#unread.push(chunk);
       this.#unverified?.push(chunk);
       this.receivedBytes += chunk.byteLength;
@@ -123,12 +115,6 @@ export class Download {
     this.#origin?.releaseLock();
     this.#origin = undefined;
     return attempt(() => this.head.body?.getReader({ mode: "byob" }));
-  }
-
-  #markProgress(): void {
-    const [latest] = this.#marks;
-    const at = performance.now();
-    if (latest && at >= latest.at + RATE_WINDOW_MS) this.#marks = [{ at, bytes: this.receivedBytes }, latest];
   }
 
   #endWith(end: { readonly error?: unknown }): void {
