@@ -105,7 +105,7 @@ async function compare(t: TestContext, browser: BrowserName, library: LibraryPag
 /** The first three, which `npm test` runs, have the order in which a library can break or miss the most. */
 const ordersOf = ({ file }: LibraryPage): Order[] =>
   file === "a.data" ? ["before", "after"] : ["after", "before"];
-const inFirefox = LIBRARY_PAGES.filter(({ name }) => /Video\.js|reduced|replaces|zone/.test(name));
+const inFirefox = LIBRARY_PAGES.filter(({ name }) => /Video\.js|reduced|replaces|pauses|zone/.test(name));
 const CASES = [
   ...[0, 1].flatMap((at) =>
     LIBRARY_PAGES.map((page) => ["Chromium", page, ordersOf(page)[at] as Order] as const),

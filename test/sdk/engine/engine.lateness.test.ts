@@ -21,12 +21,14 @@ interface Device {
   readonly peerCost: number;
   /** The download continues a response whose rate is known. */
   readonly isRest?: boolean;
+  /** Nothing arrives for so long at the start. */
+  readonly frozenMs?: number;
   /** The origin's rate at this time, if it is below the downlink's. */
   readonly originRate?: (ms: number) => number;
 }
 
 /** Downloads a file in virtual time, beside a peer that has all of it. */
-function download({ peerCost, isRest, originRate = () => DOWNLINK }: Device) {
+function download({ peerCost, isRest, frozenMs = 0, originRate = () => DOWNLINK }: Device) {
   const stage = new Stage({ minChunkBytes: 16 * KIB, firstWindowBytes: 2 * MIB });
   const fetches = new Map<number, { next: number; end: number }>();
   const requested: number[] = [];
@@ -81,8 +83,10 @@ function download({ peerCost, isRest, originRate = () => DOWNLINK }: Device) {
   stage.want({ content: FILE.content, end: SIZE_BYTES }, deadline);
   for (; !isDone && elapsedMs < 10 * PLAIN_MS; elapsedMs += STEP_MS) {
     if (elapsedMs % 200 === 0) measure();
-    runPeer();
-    runOrigin();
+    if (elapsedMs >= frozenMs) {
+      runPeer();
+      runOrigin();
+    }
     stage.wait(STEP_MS);
     for (let effect = stage.effects.shift(); effect; effect = stage.effects.shift()) perform(effect);
   }
@@ -108,6 +112,11 @@ for (const [what, isRest, limit] of [
     );
   });
 }
+
+test("a download that catches up after a slow start keeps its peer", () => {
+  const { slowdown, offload } = download({ peerCost: 0, isRest: true, frozenMs: 700 });
+  assert.ok(slowdown < 1.08 && offload > 0.3, `${slowdown} times as long, with an offload of ${offload}`);
+});
 
 test("peers continue if it was the origin that has slowed down", () => {
   const originRate = (ms: number) => (ms < second ? DOWNLINK : DOWNLINK / 10);

@@ -23,7 +23,7 @@ export const RECORDER = `<script>
     if (!players.includes(player)) players.push(player);
     return (seen.events[players.indexOf(player)] ??= []);
   };
-  for (const type of ["loadstart", "abort", "emptied", "error", "loadedmetadata", "play", "pause", "ratechange"])
+  for (const type of ["loadstart", "abort", "emptied", "error", "loadedmetadata", "play", "pause", "ratechange", "volumechange"])
     addEventListener(type, ({ target }) => target.play && eventsOf(target).push(type), true);
   new MutationObserver((records) => {
     for (const { target, attributeName } of records) if (target.play) seen.changes.push(attributeName);
@@ -118,7 +118,7 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: '<video autoplay muted loop><source src="/film.mp4" type="video/mp4"></video>',
     file: "film.mp4",
-    shares: [],
+    shares: ["after"],
   },
   {
     name: "a carousel that clones its slides",
@@ -142,6 +142,19 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
       first.addEventListener("canplaythrough", () => setTimeout(() => finish([states, first.paused])));
     })`,
     body: VIDEO,
+    file: "film.mp4",
+    shares: [],
+  },
+  {
+    name: "a script that pauses a copy, and mutes and starts the original",
+    library: "",
+    code: `whenLoading((video) => {
+      const copy = document.body.appendChild(Object.assign(video.cloneNode(), { autoplay: true }));
+      copy.pause();
+      video.muted = true;
+      video.play().then(() => played(video)).then(() => finish(copy.paused));
+    })`,
+    body: '<video src="/film.mp4" preload="auto" loop></video>',
     file: "film.mp4",
     shares: [],
   },
@@ -175,7 +188,7 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: `<div id="app">${VIDEO.replace("<video", '<video ref="film"')}</div>`,
     file: "film.mp4",
-    shares: ["after"],
+    shares: [],
   },
   {
     name: "React with hydration",

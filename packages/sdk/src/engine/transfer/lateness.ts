@@ -7,6 +7,8 @@ import type { ActiveWant } from "./deadlines.ts";
 const MIN_BYTES = 8 * MIB;
 /** A new request would gain nothing on a rest that the origin sends within this time. */
 const SHORT_REST_MS = second / 2;
+/** Peers need about twice this time to reach their rate, and may then make up for their start. */
+const TREND_MS = 0.75 * second;
 /** An origin that falls below this share of its earlier rate was itself the reason for the delay. */
 const SLOWED_SHARE = 1 / 2;
 
@@ -40,7 +42,10 @@ export class Lateness {
   #allowedBytes = 0;
   /** What each lacked at the last update. */
   #missingBytes = new Map<WantId, number>();
+  #since = 0;
   #updatedAt = 0;
+  /** `#behindBytes` at the beginnings of the last two periods of `TREND_MS`, the earlier one first. */
+  #earlier: readonly { readonly at: number; readonly behindBytes: number }[] = [];
 
   get isOriginOnly(): boolean {
     return this.#state.is === "origin-only";
@@ -56,7 +61,8 @@ export class Lateness {
     if (!all.some(([{ want }]) => before.has(want.want))) {
       this.#state = { is: "shared" };
       this.#behindBytes = this.#allowedBytes = 0;
-      this.#updatedAt = now;
+      this.#since = this.#updatedAt = now;
+      this.#earlier = [];
     }
     const bytesPerSecond = originRate([...downloads.keys()], origin);
     let [arrivedBytes, restBytes] = [0, 0];
@@ -72,12 +78,20 @@ export class Lateness {
     this.#updatedAt = now;
     this.#missingBytes = new Map(all.map(([{ want }, missingBytes]) => [want.want, missingBytes]));
 
+    if (now >= (this.#earlier.at(-1)?.at ?? this.#since) + TREND_MS)
+      this.#earlier = [...this.#earlier, { at: now, behindBytes: this.#behindBytes }].slice(-2);
+
     const state = this.#state;
     const isLong = restBytes > (SHORT_REST_MS * bytesPerSecond) / second;
-    if (state.is === "shared" && this.#behindBytes > this.#allowedBytes && isLong)
-      this.#state = { is: "origin-only", bytesPerSecond };
+    if (state.is === "shared" && this.#isLate && isLong) this.#state = { is: "origin-only", bytesPerSecond };
     if (state.is === "origin-only" && origin && origin.bytesPerSecond < SLOWED_SHARE * state.bytesPerSecond)
       this.#state = { is: "origin-slowed" };
+  }
+
+  /** The allowance is used up, and the downloads are not catching up. */
+  get #isLate(): boolean {
+    const [earlier, latest] = this.#earlier;
+    return !!earlier && !!latest && this.#behindBytes > Math.max(this.#allowedBytes, earlier.behindBytes);
   }
 }
 

@@ -6,9 +6,12 @@ import { wrap, wrapAccessor } from "../../platform/wrap.ts";
  * precedence over its source. To the page it looks like a player whose server has not responded yet.
  */
 
-/** A player with a `srcObject` ignores these, or the load that follows it would undo them. So the page's use ends the hold. */
+/**
+ * A player with a `srcObject` ignores these, or a change of it would undo them or drop their events. So the page's call, or its
+ * change of a value, ends a hold and prevents one.
+ */
 const METHODS = ["play", "pause", "fastSeek"];
-const SETTERS = ["preload", "currentTime", "playbackRate", "defaultPlaybackRate"];
+const SETTERS = ["preload", "currentTime", "playbackRate", "defaultPlaybackRate", "muted", "volume"] as const;
 
 /** What a player would have without its hold. */
 const GETTERS: Record<string, (player: HTMLMediaElement, hold: Hold, actual: unknown) => unknown> = {
@@ -40,6 +43,8 @@ interface Hold {
 /** The players of a page that are held. It needs only one. */
 export class HeldPlayers {
   readonly #holds = new WeakMap<object, Hold>();
+  /** Those that were held, or that the page has used. */
+  readonly #done = new WeakSet<object>();
 
   constructor() {
     const { prototype } = HTMLMediaElement;
@@ -48,7 +53,10 @@ export class HeldPlayers {
       return use();
     };
     for (const name of METHODS) wrap(prototype, name, releasing);
-    for (const name of SETTERS) wrapAccessor(prototype, ["set", name], releasing);
+    for (const name of SETTERS)
+      wrapAccessor(prototype, ["set", name], (set, player: HTMLMediaElement, [value]: [unknown]) =>
+        value === player[name] ? set() : releasing(set, player),
+      );
     for (const [name, plain] of Object.entries(GETTERS))
       wrapAccessor(prototype, ["get", name], (get, player: HTMLMediaElement) => {
         const hold = this.#holds.get(player);
@@ -70,26 +78,23 @@ export class HeldPlayers {
     return this.#holds.has(player);
   }
 
-  /** For a player that has not begun to load. */
-  hold(player: HTMLMediaElement): void {
+  /** For a player that has not begun to load. False if it cannot be held. */
+  hold(player: HTMLMediaElement): boolean {
+    if (this.#done.has(player)) return false;
+    this.#done.add(player);
     player.srcObject = new MediaStream();
     const stop = new AbortController();
     const srcChanges = new MutationObserver(() => this.#onPageLoad(player));
     srcChanges.observe(player, { attributeFilter: ["src"] });
     // The window gets no events of a player that the page has detached, or moved into a shadow root.
-    for (const type of EVENTS)
-      player.addEventListener(
-        type,
-        (event) => event.composedPath().includes(window) || this.#onEvent(event),
-        {
-          capture: true,
-          signal: stop.signal,
-        },
-      );
+    const onEvent = (event: Event) => event.composedPath().includes(window) || this.#onEvent(event);
+    for (const type of EVENTS) player.addEventListener(type, onEvent, { capture: true, signal: stop.signal });
     this.#holds.set(player, { isHeld: true, hasStarted: false, isOwnLoad: true, stop, srcChanges });
+    return true;
   }
 
   release(player: HTMLMediaElement): void {
+    this.#done.add(player);
     const hold = this.#holds.get(player);
     if (!hold?.isHeld) return;
     if (hold.srcChanges.takeRecords().length > 0) this.#onPageLoad(player);

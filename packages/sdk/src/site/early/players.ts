@@ -31,7 +31,6 @@ export interface PlayerParts {
  */
 export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerParts): HeldPlayers {
   const held = new HeldPlayers();
-  const seen = new WeakSet<HTMLMediaElement>();
   let controlled: Promise<void> | undefined;
   const check = (player: HTMLMediaElement) => {
     const parts = [player, ...player.querySelectorAll<HTMLElement>("source[src]")];
@@ -49,9 +48,7 @@ export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerPa
       return;
     controlled ??= startServiceWorker(new URL(worker, pageUrl()).href).catch(() => undefined);
     const announced = controlled.then(() => Promise.all(urls.map((url) => files.announce(url, true))));
-    if (!isFirstScript || seen.has(player) || !isAboutToLoad(player)) return;
-    seen.add(player);
-    held.hold(player);
+    if (!isFirstScript || !isAboutToLoad(player) || !held.hold(player)) return;
     void Promise.all([within(MAX_WAIT_MS, announced), patience]).then(() => held.release(player));
   };
   const search = (node: Node) => {
@@ -65,10 +62,10 @@ export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerPa
   return held;
 }
 
-/** False for a player that has sent its request, that waits for `play`, or whose state a new load would reset. */
+/** False for a player that has sent its request, or that sends none yet. */
 function isAboutToLoad(player: HTMLMediaElement): boolean {
   const isLoading = player.networkState === player.NETWORK_LOADING && player.currentSrc !== "";
-  if (isLoading || !player.paused || player.srcObject || player.playbackRate !== 1) return false;
+  if (isLoading || player.srcObject) return false;
   return player.autoplay || (player.preload !== "none" && player.getAttribute("loading") !== "lazy");
 }
 
