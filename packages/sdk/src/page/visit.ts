@@ -86,8 +86,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
         ({ serveStored }) => serveStored(this),
         () => undefined,
       );
-    if (this.options.manifest || this.siteOptions.worker) this.#begun.resolve();
-    else void within(BEGIN_MS, this.#begun.promise).then(this.#begun.resolve);
+    this.#awaitFirstRequest();
     // A video's start from before the visitor's consent is never reported.
     for (const start of this.media.seen.values()) if (start.playingMs) delete start.sinceMs;
     if (this.isWanted || this.page.signal.aborted) this.wake();
@@ -210,6 +209,22 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   get #isLazy(): boolean {
     return this.siteOptions.engineStart === "lazy" || this.waiting !== undefined;
+  }
+
+  /** `waitFor` gets that of a player's library. A page with files has no such request to wait for. */
+  #awaitFirstRequest(): void {
+    const { promise, resolve } = this.#begun;
+    const onLoadStart = () => {
+      for (const { currentSrc } of document.querySelectorAll("video"))
+        if (currentSrc.startsWith("http")) resolve();
+    };
+    if (this.options.manifest || this.siteOptions.worker) resolve();
+    addEventListener("loadstart", onLoadStart, true);
+    onLoadStart();
+    void within(BEGIN_MS, promise).then(() => {
+      removeEventListener("loadstart", onLoadStart, true);
+      resolve();
+    });
   }
 
   #wait(): void {
