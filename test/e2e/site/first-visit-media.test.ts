@@ -80,8 +80,8 @@ async function visitBesidePeer(
   });
   const page = await site.visit("/index.html");
   // The first frame waits for the peer here, so the engine must not wait for that frame.
-  await waitFor(() => page.evaluate("window.Rivulet?.controlled"));
-  await waitFor(() => page.evaluate("Rivulet.current.stats.peers.length > 0"));
+  await waitFor(() => page.evaluate("navigator.serviceWorker.controller && window.Rivulet?.current?.state"));
+  await waitFor(() => page.evaluate("Rivulet.current.stats.peers.length > 0 && Rivulet.controlled"));
   connected.resolve();
   return page;
 }

@@ -91,7 +91,7 @@ async function compare(t: TestContext, browser: BrowserName, library: LibraryPag
   else site.origin.log.reset();
   const withPeer = await open("/index.html");
   await assertPlain(withPeer, "with a peer");
-  await waitFor(() => withPeer.evaluate("Rivulet.current.stats.peers.length > 0 && Rivulet.controlled"));
+  await waitFor(() => withPeer.evaluate("Rivulet.current.stats.peers.length > 0 && navigator.serviceWorker.controller !== null"));
   await assertPlain(withPeer, "with an engine");
   // Only the Service Worker, which can use peers, requests a video in parts.
   if (shares && isMedia)

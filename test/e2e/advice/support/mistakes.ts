@@ -243,7 +243,7 @@ export const MISTAKES: readonly Mistake[] = [
     hasGame: "listed",
     says: /SITE\/game.data is requested with the header "x-tenant"/,
     cause: "personal-request",
-    check: false,
+    check: /No net saving was found/,
   },
   {
     name: "a player with an engine of its own",

@@ -118,7 +118,7 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: '<video autoplay muted loop><source src="/film.mp4" type="video/mp4"></video>',
     file: "film.mp4",
-    shares: ["after"],
+    shares: [],
   },
   {
     name: "a carousel that clones its slides",
