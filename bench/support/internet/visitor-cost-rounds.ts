@@ -63,7 +63,7 @@ export async function startRound(stage: InternetStage, { slowdown, rates }: Devi
       AFTER_FIRST_FRAME_MS,
     );
     const { TaskDuration: mainThreadSeconds = 0 } = await page.metrics();
-    const { firstFrameMs = 0 } = await page.evaluate(() => window.bench.report());
+    const firstFrameMs = (await page.evaluate(() => window.bench.report())).firstFrameMs ?? 0;
     plainMs ||= firstFrameMs;
     await Promise.all([visitor.close(), seeder?.close()]);
     const scripts = stage.site

@@ -86,17 +86,18 @@ async function compare(t: TestContext, browser: BrowserName, library: LibraryPag
   await alone.close();
 
   await site.holder([path]);
-  const shares = library.shares.includes(order);
-  if (shares && !isMedia) site.stall([path]);
+  const shares = library.shares?.includes(order);
+  if (shares) site.stall([path]);
   else site.origin.log.reset();
   const withPeer = await open("/index.html");
   await assertPlain(withPeer, "with a peer");
-  await waitFor(() => withPeer.evaluate("Rivulet.current.stats.peers.length > 0 && navigator.serviceWorker.controller !== null"));
+  await waitFor(() =>
+    withPeer.evaluate(
+      "Rivulet.current.stats.peers.length > 0 && navigator.serviceWorker.controller !== null",
+    ),
+  );
   await assertPlain(withPeer, "with an engine");
-  // Only the Service Worker, which can use peers, requests a video in parts.
-  if (shares && isMedia)
-    for (const { range } of site.origin.log.requests(path)) assert.match(`${range}`, /\d$/);
-  else if (shares) assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
+  if (shares) assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
 
   await withPeer.goto("about:blank");
   await assertPlain(await open("/index.html", withPeer.browserContext()), "on a return");

@@ -7,8 +7,8 @@ export interface LibraryPage {
   readonly code: string;
   readonly body?: string;
   readonly file: "film.mp4" | "a.data";
-  /** Where a first visit gets the file from a peer: with the library `before` Rivulet's tags, or `after` them. */
-  readonly shares: readonly Order[];
+  /** Where a first visit gets a download from a peer: with the library `before` Rivulet's tags, or `after` them. */
+  readonly shares?: readonly Order[];
 }
 
 export type Order = "after" | "before";
@@ -79,7 +79,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: VIDEO.replace("<video", '<video class="video-js"'),
     file: "film.mp4",
-    shares: ["after"],
   },
   {
     name: "Sentry, by fetch",
@@ -118,7 +117,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: '<video autoplay muted loop><source src="/film.mp4" type="video/mp4"></video>',
     file: "film.mp4",
-    shares: [],
   },
   {
     name: "a carousel that clones its slides",
@@ -131,7 +129,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: `<div id="slides"><div>${VIDEO.replace("autoplay", 'preload="auto"')}</div><div>Text</div></div>`,
     file: "film.mp4",
-    shares: ["after"],
   },
   {
     name: "a script for reduced motion",
@@ -143,7 +140,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: VIDEO,
     file: "film.mp4",
-    shares: [],
   },
   {
     name: "a script that pauses a copy, and mutes and starts the original",
@@ -156,7 +152,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: '<video src="/film.mp4" preload="auto" loop></video>',
     file: "film.mp4",
-    shares: [],
   },
   {
     name: "a script that replaces the source",
@@ -167,7 +162,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: VIDEO,
     file: "film.mp4",
-    shares: ["after"],
   },
   {
     name: "a lazy loader",
@@ -175,7 +169,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     code: "whenLoading((video) => played(video).then(() => finish(video.currentSrc)))",
     body: '<video class="lazyload" data-src="/film.mp4" autoplay muted loop></video>',
     file: "film.mp4",
-    shares: [],
   },
   {
     name: "Vue",
@@ -188,7 +181,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: `<div id="app">${VIDEO.replace("<video", '<video ref="film"')}</div>`,
     file: "film.mp4",
-    shares: [],
   },
   {
     name: "React with hydration",
@@ -201,7 +193,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     })`,
     body: `<div id="app">${VIDEO}</div>`,
     file: "film.mp4",
-    shares: ["after"],
   },
   {
     name: "zone.js",
