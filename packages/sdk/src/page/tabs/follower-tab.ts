@@ -1,5 +1,6 @@
 import { fromPlain, type PlainError, RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
+import { bodyPartOf, firstByteOf, resumableBody } from "../../client/bodies/resumable-body.ts";
 import { watchStrain } from "../../client/cpu/watch-strain.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import { type CallerInit, lengthOf } from "../../client/http.ts";
@@ -26,7 +27,6 @@ import type {
   UnsavedPiece,
 } from "./messages.ts";
 import { RemoteFetchClient, type RemoteResponse } from "./remote-fetch.ts";
-import { bodyPartOf, firstByteOf, resumableBody } from "./resumable-body.ts";
 
 /** Browsers slow down the timers of a hidden leader, but it takes a request within this time. */
 const TAKEN_WITHIN_MS = second;

@@ -1,7 +1,7 @@
 import { KIB, MIB } from "../../base/bytes.ts";
+import { type BodyPart, bodyPartOf } from "../../client/bodies/resumable-body.ts";
 import type { CallerInit } from "../../client/http.ts";
 import type { MessageSender, RemoteFetchReply, RemoteFetchRequest } from "./messages.ts";
-import { type BodyPart, bodyPartOf } from "./resumable-body.ts";
 
 /** The flow-control window: how much of a response may be in flight or unread. */
 const WINDOW_BYTES = 2 * MIB;

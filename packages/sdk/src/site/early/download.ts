@@ -1,6 +1,6 @@
 import { attempt } from "../../base/attempt.ts";
 import { concatBytes, MIB } from "../../base/bytes.ts";
-import type { BodyPart } from "../../page/tabs/resumable-body.ts";
+import type { BodyPart } from "../../client/bodies/resumable-body.ts";
 import { ResponseRate } from "./response-rate.ts";
 
 /** So much is kept for an engine that has not started yet. A download that is further on stays with the origin. */

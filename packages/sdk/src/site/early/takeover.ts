@@ -1,16 +1,16 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { WORTH_CANCELLING_MS } from "../../client/deadlines.ts";
-import type { CallerInit } from "../../client/http.ts";
-import { UrlMap } from "../../client/manifest/url-map.ts";
-import { decodedUrl } from "../../content/decoded-files.ts";
 import {
   after,
   type BodyPart,
   bodyPartOf,
   firstByteOf,
   resumableBody,
-} from "../../page/tabs/resumable-body.ts";
+} from "../../client/bodies/resumable-body.ts";
+import { WORTH_CANCELLING_MS } from "../../client/deadlines.ts";
+import type { CallerInit } from "../../client/http.ts";
+import { UrlMap } from "../../client/manifest/url-map.ts";
+import { decodedUrl } from "../../content/decoded-files.ts";
 import { hasGzip } from "../../platform/gzip.ts";
 import { mayBeEdited } from "../../platform/origin/freshness.ts";
 import { marked } from "../../platform/origin/mark.ts";

@@ -1,7 +1,7 @@
 import { concatBytes, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { firstByteOf } from "../../client/bodies/resumable-body.ts";
 import { bodyOf } from "../../client/http.ts";
-import { firstByteOf } from "../../page/tabs/resumable-body.ts";
 import { observeTimings, type Timing } from "../../platform/loads.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";

@@ -1,6 +1,6 @@
 import { KIB, MIB, toHex } from "../../base/bytes.ts";
+import type { BodyPart } from "../../client/bodies/resumable-body.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
-import type { BodyPart } from "../../page/tabs/resumable-body.ts";
 import { DEADLINE_MS } from "../../platform/store/deadline.ts";
 import { readPieces } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";

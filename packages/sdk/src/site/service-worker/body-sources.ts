@@ -1,8 +1,8 @@
 import { MIB } from "../../base/bytes.ts";
 import { isCompressible } from "../../base/http.ts";
+import { after, type BodyPart, firstByteOf } from "../../client/bodies/resumable-body.ts";
 import { WORTH_CANCELLING_MS } from "../../client/deadlines.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
-import { after, type BodyPart, firstByteOf } from "../../page/tabs/resumable-body.ts";
 import { compressionOf, probeCompression } from "../../platform/origin/compression.ts";
 import type { Compression } from "../../platform/origin/port.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";

@@ -1,7 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { type BodyPart, bodyPartOf } from "../../client/bodies/resumable-body.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
-import { type BodyPart, bodyPartOf } from "../../page/tabs/resumable-body.ts";
 import { resultWithin, sleep, within } from "../../platform/timers.ts";
 import { canBeMatched } from "../response-match.ts";
 import { BodySources } from "./body-sources.ts";

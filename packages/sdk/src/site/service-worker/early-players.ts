@@ -1,6 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
-import { firstByteOf } from "../../page/tabs/resumable-body.ts";
+import { firstByteOf } from "../../client/bodies/resumable-body.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import { keyOf } from "../../platform/urls.ts";
 import { copiedBody } from "./copied-body.ts";

@@ -1,9 +1,9 @@
 import { second } from "../../base/time.ts";
+import type { BodyPart } from "../../client/bodies/resumable-body.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import type { Playback } from "../../client/segments/playback.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
-import type { BodyPart } from "../../page/tabs/resumable-body.ts";
 import type { Leader, Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";
 

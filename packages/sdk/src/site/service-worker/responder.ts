@@ -1,11 +1,11 @@
 import { KIB, MIB } from "../../base/bytes.ts";
 import { isCompressible, isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
+import { type BodyPart, firstByteOf, resumableBody } from "../../client/bodies/resumable-body.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import type { Playback } from "../../client/segments/playback.ts";
 import { storedUrl } from "../../content/decoded-files.ts";
-import { type BodyPart, firstByteOf, resumableBody } from "../../page/tabs/resumable-body.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import { resultWithin, within } from "../../platform/timers.ts";
 import { canBeMatched } from "../response-match.ts";

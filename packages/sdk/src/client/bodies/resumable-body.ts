@@ -1,5 +1,5 @@
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
+import type { ByteRange } from "../responses/response.ts";
 
 /** A part of a body that one source brings, such as a Response or a `RemoteResponse`. */
 export interface BodyPart {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type BodyPart, bodyPartOf, resumableBody } from "#sdk/page/tabs/resumable-body.ts";
+import { type BodyPart, bodyPartOf, resumableBody } from "#sdk/client/bodies/resumable-body.ts";
 import { settled } from "../../../support/client/sample.ts";
 
 const BYTES = Uint8Array.from({ length: 20 }, (_, at) => at);
