@@ -94,12 +94,6 @@ export class FileDeadlines {
   }
 }
 
-/**
- * A cancelled response loses what is in flight and in buffers, about a megabyte on a home line. Within their deadline, peers make
- * up for that only in a rest for which the origin needs this long.
- */
-export const WORTH_CANCELLING_MS = 2.5 * second;
-
 // Files that a media element plays
 
 /** A scene may have this many times its file's average bit rate. */

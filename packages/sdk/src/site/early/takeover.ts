@@ -1,5 +1,7 @@
-import { MIB } from "../../base/bytes.ts";
+import { concatBytes, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { neededFromPeers } from "../../client/bodies/cancelling.ts";
+import { PieceVerifier } from "../../client/bodies/piece-verifier.ts";
 import {
   after,
   type BodyPart,
@@ -7,24 +9,21 @@ import {
   firstByteOf,
   resumableBody,
 } from "../../client/bodies/resumable-body.ts";
-import { WORTH_CANCELLING_MS } from "../../client/deadlines.ts";
 import type { CallerInit } from "../../client/http.ts";
 import { UrlMap } from "../../client/manifest/url-map.ts";
+import type { ByteRange } from "../../client/responses/response.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
 import { hasGzip } from "../../platform/gzip.ts";
 import { mayBeEdited } from "../../platform/origin/freshness.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { contentEncoding, lacksRanges } from "../../platform/origin/responses.ts";
 import { sleep } from "../../platform/timers.ts";
-import { matchesHash } from "../piece-hashes.ts";
 import { compareResponse } from "../response-match.ts";
 import type { ListedFile } from "../service-worker/listed-files.ts";
 import type { Download } from "./download.ts";
 import type { Leading } from "./link.ts";
 
 const CHECK_EVERY_MS = second / 10;
-/** A faster response comes from the HTTP cache, or over a line to which peers would add little. */
-const MAX_BYTES_PER_SECOND = 25 * MIB;
 
 type Listed = Omit<ListedFile, "url" | "root" | "manifest" | "isCurrent">;
 
@@ -69,7 +68,7 @@ class Takeover {
   readonly #listed: Listed;
   readonly #leading: Leading;
   readonly #isResumable: boolean;
-  #verifiedBytes = 0;
+  readonly #verifier: PieceVerifier;
 
   constructor(download: Download, listed: Listed, leading: Leading) {
     const { head } = download;
@@ -77,6 +76,9 @@ class Takeover {
     this.#listed = listed;
     this.#leading = leading;
     this.#isResumable = !contentEncoding(head.headers) && !lacksRanges(head);
+    this.#verifier = new PieceVerifier(listed, 0, (offset, bytes) => {
+      void leading.tab.engine.adopt(listed.listedUrl, bytes, offset);
+    });
   }
 
   async run(): Promise<void> {
@@ -108,49 +110,31 @@ class Takeover {
     const [since, before] = [performance.now(), download.receivedBytes];
     await sleep(CHECK_EVERY_MS);
     const ms = performance.now() - since;
-    const bytesPerSecond = Math.max(
-      download.bytesPerSecond,
-      ((download.receivedBytes - before) * second) / ms,
-    );
-    return (
-      ms < 2 * CHECK_EVERY_MS && bytesPerSecond < MAX_BYTES_PER_SECOND && this.#isRestLong(bytesPerSecond)
-    );
+    const sampled = ((download.receivedBytes - before) * second) / ms;
+    return ms < 2 * CHECK_EVERY_MS && this.#needed(Math.max(download.bytesPerSecond, sampled)) !== undefined;
   }
 
-  #isRestLong(bytesPerSecond: number): boolean {
-    const restBytes = this.#listed.sizeBytes - this.#download.receivedBytes;
-    return (restBytes * second) / bytesPerSecond >= WORTH_CANCELLING_MS;
+  #needed(bytesPerSecond: number): ByteRange | undefined {
+    return neededFromPeers(
+      { start: this.#download.receivedBytes, end: this.#listed.sizeBytes },
+      bytesPerSecond,
+    );
   }
 
   async #canContinue(): Promise<boolean> {
     const { engine } = this.#leading.tab;
-    const { listedUrl, sizeBytes } = this.#listed;
+    const { listedUrl } = this.#listed;
     if (!this.#isResumable) return engine.has(listedUrl);
-    if (!this.#isRestLong(this.#download.bytesPerSecond)) return false;
-    return (await engine.availability(listedUrl, this.#verifiedBytes, sizeBytes)) === "all";
+    const needed = this.#needed(this.#download.bytesPerSecond);
+    return needed !== undefined && (await engine.availability(listedUrl, needed.start, needed.end)) === "all";
   }
 
   /** Verifies the whole pieces that have arrived, and gives them to the engine. False once no takeover is possible. */
   async #verify(): Promise<boolean> {
     const download = this.#download;
-    const { listedUrl, pieceBytes } = this.#listed;
-    const batch = Math.ceil(MIB / pieceBytes);
-    for (let left = Math.floor(download.unverifiedBytes / pieceBytes); left > 0; left -= batch) {
-      if (!download.isOpen) return false;
-      const offset = this.#verifiedBytes;
-      const count = Math.min(left, batch);
-      const bytes = download.takeUnverified(count * pieceBytes);
-      const matches = (_: unknown, at: number) =>
-        matchesHash(
-          this.#listed,
-          offset / pieceBytes + at,
-          bytes.subarray(at * pieceBytes, (at + 1) * pieceBytes),
-        );
-      if ((await Promise.all(Array.from({ length: count }, matches))).includes(false)) return false;
-      this.#verifiedBytes += bytes.byteLength;
-      void this.#leading.tab.engine.adopt(listedUrl, bytes, offset);
-    }
-    return download.isOpen;
+    for (let left = download.unverifiedBytes; left > 0 && download.isOpen; left -= MIB)
+      await this.#verifier.add(download.takeUnverified(Math.min(left, MIB)));
+    return download.isOpen && this.#verifier.isRight;
   }
 
   #continue(): void {
@@ -158,7 +142,10 @@ class Takeover {
     const { request, head, receivedBytes } = download;
     const { tab, worker } = this.#leading;
     const { listedUrl, sizeBytes } = this.#listed;
-    const unverified = download.takeUnverified(download.unverifiedBytes);
+    const unverified = concatBytes([
+      this.#verifier.unverified,
+      download.takeUnverified(download.unverifiedBytes),
+    ]);
     let hasTriedEngine = false;
     const body = resumableBody({
       first: { read: async () => undefined, cancel: () => undefined },
@@ -182,7 +169,7 @@ class Takeover {
   /** The rest of the listed file, if that continues with the same bytes that the page has had since the last verified piece. */
   async #fromEngine(unverified: Uint8Array): Promise<BodyPart | undefined> {
     const { url, credentials, referrer, referrerPolicy } = this.#download.request;
-    const headers = { range: `bytes=${this.#verifiedBytes}-` };
+    const headers = { range: `bytes=${this.#download.receivedBytes - unverified.byteLength}-` };
     const rates = { origin: this.#download.bytesPerSecond };
     const init: CallerInit = { headers, credentials, referrer, referrerPolicy, isRest: true, rates };
     const named = this.#listed.storedBytes === undefined ? url : decodedUrl(url);

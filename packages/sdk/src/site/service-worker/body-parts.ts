@@ -1,16 +1,15 @@
-import { KIB, MIB, toHex } from "../../base/bytes.ts";
+import { concatBytes, KIB, MIB, toHex } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
+import { hashOf, matchesHash, PieceVerifier } from "../../client/bodies/piece-verifier.ts";
 import type { BodyPart } from "../../client/bodies/resumable-body.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { DEADLINE_MS } from "../../platform/store/deadline.ts";
 import { readPieces } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
-import { hashOf, matchesHash } from "../piece-hashes.ts";
 import type { ListedFile } from "./listed-files.ts";
 
 /** How much is read from the store in one transaction. */
 const BATCH_BYTES = 1 * MIB;
-/** A part of a piece of this size is worth keeping until another response completes it. */
-const LARGE_PIECE_BYTES = 256 * KIB;
 
 /** The stored pieces with these hashes; none if the store fails or is late. */
 async function readInTime(hashes: readonly string[]): Promise<(Uint8Array | undefined)[]> {
@@ -96,10 +95,7 @@ export interface NetworkPart extends BodyPart {
   match(): "listed" | "other" | "unknown";
 }
 
-/**
- * What the network brings of a range. It gives each piece that matches its hash to `adopt`, and ends after one as soon as
- * peers can continue. Of large pieces it also gives the parts at its ends, which other responses may complete.
- */
+/** What the network brings of a range, through a `PieceVerifier`. It ends after a piece as soon as peers can continue. */
 export function networkPart(parts: {
   readonly listed: ListedFile;
   readonly response: Response;
@@ -115,79 +111,58 @@ export function networkPart(parts: {
   /** Called with the size of each chunk of the response. */
   readonly onRead?: ((bytes: number) => void) | undefined;
   readonly onFirstBytes?: ((bytes: Uint8Array) => void) | undefined;
-  /** Called at the first byte of each piece. `restMs`: how long the origin would take for the rest, 0 while unknown. */
-  readonly canPeersContinue: (start: number, restMs: number) => boolean;
+  /** Called at the first byte of each piece, with the origin's rate: `Infinity` while that is unknown. */
+  readonly canPeersContinue: (start: number, bytesPerSecond: number) => boolean;
 }): NetworkPart {
-  const { listed, range, strict, adopt } = parts;
+  const { listed, range, strict, from } = parts;
   const { pieceBytes, sizeBytes } = listed;
   const reader = parts.response.body?.getReader();
-  /** How far the response was read, and how far the range was sent. */
-  let readEnd = parts.from;
+  const verifier = new PieceVerifier(listed, from, parts.adopt);
   let sentEnd = range.start;
   let unread = new Uint8Array();
-  let piece = new Uint8Array(Math.min(pieceBytes, sizeBytes - (readEnd - (readEnd % pieceBytes))));
-  /** The bytes before this one were given to `adopt`, or were wrong. */
-  let adoptedEnd = readEnd;
-  const adoptPart = () => {
-    const from = adoptedEnd % pieceBytes;
-    if (readEnd > adoptedEnd && !anyWrong && pieceBytes >= LARGE_PIECE_BYTES)
-      adopt(adoptedEnd, piece.slice(from, from + readEnd - adoptedEnd));
-    adoptedEnd = readEnd;
-  };
-  /** A piece of which the response has only the end cannot be verified. */
-  const isAligned = readEnd % pieceBytes === 0;
-  let anyMatched = false;
-  let anyWrong = false;
   let hasThrown = false;
   let isOver = false;
   /** Only the time spent waiting for the origin: a player reads more slowly than it sends. */
   let waitedMs = 0;
-  const restMs = () => (waitedMs * (range.end - sentEnd)) / Math.max(1, readEnd - parts.from);
-  const allMatched = () => isAligned && !anyWrong;
+  const canPeersContinue = () =>
+    verifier.position % pieceBytes === 0 &&
+    verifier.isRight &&
+    parts.canPeersContinue(sentEnd, (Math.max(1, verifier.position - from) * second) / waitedMs);
+  /** The next bytes of the current piece; none at the end of the response. */
+  const readChunk = async (): Promise<Uint8Array> => {
+    const { position } = verifier;
+    if (unread.byteLength === 0) {
+      const since = performance.now();
+      const { value } = (await reader?.read()) ?? {};
+      waitedMs += performance.now() - since;
+      isOver = !value;
+      if (!value) return unread;
+      parts.onRead?.(value.byteLength);
+      if (position === from) parts.onFirstBytes?.(value);
+      unread = value;
+    }
+    const chunk = unread.subarray(0, Math.min(pieceBytes - (position % pieceBytes), sizeBytes - position));
+    unread = unread.subarray(chunk.byteLength);
+    return chunk;
+  };
   const read = async (): Promise<Uint8Array | undefined> => {
-    for (;;) {
-      const inPiece = readEnd % pieceBytes;
-      const pieceStart = readEnd - inPiece;
-      if (
-        sentEnd >= range.end ||
-        (inPiece === 0 && allMatched() && parts.canPeersContinue(sentEnd, restMs()))
-      )
-        return undefined;
-      if (unread.byteLength === 0) {
-        const since = performance.now();
-        const { value } = (await reader?.read()) ?? {};
-        waitedMs += performance.now() - since;
-        isOver = !value;
-        if (!value) return undefined;
-        parts.onRead?.(value.byteLength);
-        if (readEnd === parts.from) parts.onFirstBytes?.(value);
-        unread = value;
-      }
-      const length = Math.min(pieceBytes, sizeBytes - pieceStart);
-      if (inPiece === 0 && readEnd > parts.from) piece = new Uint8Array(length);
-      const chunk = unread.subarray(0, length - inPiece);
-      if (chunk.byteLength === 0) return undefined;
-      unread = unread.subarray(chunk.byteLength);
-      const isVerified = pieceStart >= parts.from && !anyWrong;
-      piece.set(chunk, inPiece);
-      readEnd += chunk.byteLength;
-      const isComplete = readEnd === pieceStart + length;
-      if (!isVerified && isComplete) adoptPart();
-      if (isVerified && isComplete) {
-        adoptedEnd = readEnd;
-        anyWrong = !(await matchesHash(listed, pieceStart / pieceBytes, piece));
-        anyMatched ||= !anyWrong;
-        if (!anyWrong) adopt(pieceStart, piece.slice());
-      }
-      if (strict && !allMatched()) throw new TypeError(`${listed.url} does not match the manifest.`);
+    while (sentEnd < range.end && !canPeersContinue()) {
+      const chunk = await readChunk();
+      if (chunk.byteLength === 0) break;
+      const end = verifier.position + chunk.byteLength;
+      const isComplete = end % pieceBytes === 0 || end === sizeBytes;
+      const bytes = strict && isComplete ? concatBytes([verifier.unverified, chunk]) : chunk;
+      await verifier.add(chunk);
+      if (strict && !verifier.isRight) throw new TypeError(`${listed.url} does not match the manifest.`);
       if (strict && !isComplete) continue;
-      const [bytes, start] = strict ? [piece, pieceStart] : [chunk, readEnd - chunk.byteLength];
+      const start = end - bytes.byteLength;
       const wanted = bytes.subarray(Math.max(0, sentEnd - start), Math.max(0, range.end - start));
       // An origin that ignores ranges sends the file from its first byte on.
       if (wanted.byteLength === 0) continue;
       sentEnd += wanted.byteLength;
       return wanted;
     }
+    return undefined;
   };
   return {
     read: () =>
@@ -196,15 +171,15 @@ export function networkPart(parts: {
         throw error;
       }),
     hasFailed: () => hasThrown || (isOver && sentEnd === range.start),
-    unverified: () => piece.subarray(0, strict || sentEnd === range.start ? 0 : sentEnd % pieceBytes),
+    unverified: () => (strict || sentEnd === range.start ? new Uint8Array() : verifier.unverified),
     cancel() {
-      adoptPart();
+      verifier.end();
       reader?.cancel().catch(() => undefined);
     },
-    canBeContinued: () => strict || sentEnd === range.start || (anyMatched && allMatched()),
+    canBeContinued: () => strict || sentEnd === range.start || verifier.hasMatched,
     match() {
-      if (anyWrong) return "other";
-      return anyMatched && allMatched() && sentEnd >= range.end ? "listed" : "unknown";
+      if (verifier.isWrong) return "other";
+      return verifier.hasMatched && sentEnd >= range.end ? "listed" : "unknown";
     },
   };
 }

@@ -1,7 +1,6 @@
-import { MIB } from "../../base/bytes.ts";
 import { isCompressible } from "../../base/http.ts";
+import { neededFromPeers } from "../../client/bodies/cancelling.ts";
 import { after, type BodyPart, firstByteOf } from "../../client/bodies/resumable-body.ts";
-import { WORTH_CANCELLING_MS } from "../../client/deadlines.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { compressionOf, probeCompression } from "../../platform/origin/compression.ts";
 import type { Compression } from "../../platform/origin/port.ts";
@@ -15,9 +14,6 @@ import type { Validation } from "./validation.ts";
 
 /** A rest of this share of a file is taken to be smaller than the compressed file, where the origin states no size. */
 const SMALL_REST_SHARE = 1 / 32;
-
-/** See `WORTH_CANCELLING_MS`. */
-const WORTH_CANCELLING_BYTES = 16 * MIB;
 
 /** Repeats an attempt to get the rest of a body from the origin. */
 type Retry = (attempt: () => Promise<BodyPart | undefined>) => Promise<BodyPart | undefined>;
@@ -89,8 +85,8 @@ export class BodySources {
       adopt: (offset, bytes) => leaders.adopt(listed.manifest, { url: listed.listedUrl, offset, bytes }),
       onFirstBytes: match && this.#onFirstBytes,
       onRead: isCompressed ? undefined : loads.meter(listed.url, this.#createdAt),
-      canPeersContinue: (start, restMs) =>
-        isResumable && this.#canPeersContinue(start, restMs, match && response),
+      canPeersContinue: (start, bytesPerSecond) =>
+        isResumable && this.#canPeersContinue(start, bytesPerSecond, match && response),
     });
     return this.#networkPart;
   }
@@ -154,21 +150,19 @@ export class BodySources {
   }
 
   /**
-   * A network response is dropped only for peers that have all of the rest: a second request may be refused, or return
-   * another version. Without Range support it would return the whole file again. `first`: the body began with this
-   * response, which may differ from the listed file in a later piece.
+   * Without Range support, a second request would return the whole file again. `first`: the body began with this response,
+   * which may differ from the listed file in a later piece.
    */
-  #canPeersContinue(start: number, restMs: number, first: Response | undefined): boolean {
+  #canPeersContinue(start: number, bytesPerSecond: number, first: Response | undefined): boolean {
     const { end } = this.#parts.range;
-    if (restMs < WORTH_CANCELLING_MS && end - start < WORTH_CANCELLING_BYTES && !this.#leader.waitsForPeers)
-      return false;
-    if (!this.#leader.hasPeers || this.#validation.ignoresRanges) return false;
+    const needed = neededFromPeers({ start, end }, this.#leader.waitsForPeers ? 0 : bytesPerSecond);
+    if (!needed || !this.#leader.hasPeers || this.#validation.ignoresRanges) return false;
     if (first && this.#isConfirmed === undefined) {
       this.#isConfirmed = false;
       void this.#validation.confirms(first).then((isConfirmed) => {
         this.#isConfirmed = isConfirmed;
       });
     }
-    return this.#leader.pollHasAll({ start, end }) && this.#isConfirmed !== false;
+    return this.#leader.pollHasAll(needed) && this.#isConfirmed !== false;
   }
 }

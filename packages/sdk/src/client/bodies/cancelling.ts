@@ -1,0 +1,21 @@
+import { MIB } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
+import type { ByteRange } from "../responses/response.ts";
+
+/**
+ * A cancelled response loses what is in flight and in buffers, about a megabyte on a home line. Within their deadline, peers make
+ * up for that only in a rest for which the origin needs this long.
+ */
+const WORTH_CANCELLING_MS = 2.5 * second;
+
+/** A faster response comes from the HTTP cache, or over a link to which peers would add little. */
+export const MAX_BYTES_PER_SECOND = 25 * MIB;
+
+/**
+ * The bytes that peers must have before the origin's response is cancelled; undefined if it stays, whatever they have. `rest`:
+ * what it has still to send. `bytesPerSecond`: its rate, or 0 where the site trades time for savings.
+ */
+export function neededFromPeers(rest: ByteRange, bytesPerSecond: number): ByteRange | undefined {
+  const restMs = ((rest.end - rest.start) * second) / bytesPerSecond;
+  return bytesPerSecond < MAX_BYTES_PER_SECOND && restMs >= WORTH_CANCELLING_MS ? rest : undefined;
+}
