@@ -1,5 +1,6 @@
 import type { ContentId } from "../../base/ids.ts";
 import { LAZY_START_MS, liveWindowMs } from "../../client/deadlines.ts";
+import { loadOutline, type Outline } from "../../client/manifest/outline.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { pageNotes } from "../../client/page-notes.ts";
@@ -13,11 +14,8 @@ import { titleExclusion } from "../../client/segments/exclusions.ts";
 import type { Playback, RivuletRequestInit } from "../../client/segments/playback.ts";
 import { TrackNames } from "../../client/segments/tracks.ts";
 import { UnlistedCount } from "../../client/segments/unlisted.ts";
-import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
-import type { Manifest } from "../../content/manifest.ts";
 import { findOrigin } from "../../content/origin-patterns.ts";
-import { manifestSwarmId, streamSwarmId } from "../../content/stream-swarms.ts";
-import { normalizePath } from "../../content/url-path.ts";
+import { streamSwarmId } from "../../content/stream-swarms.ts";
 import { sha256 } from "../../platform/crypto.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { resultWithin } from "../../platform/timers.ts";
@@ -34,7 +32,7 @@ type Listing = (url: string, forMs?: number | false, playlist?: string) => boole
 
 interface Loaded {
   readonly lists: Listing;
-  readonly content: ContentId;
+  readonly outline: Outline;
 }
 
 /** A segment's names, by what the signaling server has said last. */
@@ -45,7 +43,7 @@ interface SegmentListing extends CanonicalNames {
   readonly isExcluded: boolean;
 }
 
-/** Finds the swarms that the engine would join for this page. Manifests are not validated here, since no byte is taken by them. */
+/** Finds the swarms that the engine would join for this page. */
 export class PageSwarms {
   /** By the page's own manifest. */
   lists: Listing = () => false;
@@ -70,7 +68,7 @@ export class PageSwarms {
   async loadOwn(): Promise<ContentId | undefined> {
     const own = await this.#load(this.#options.manifest ?? "");
     if (own) this.lists = own.lists;
-    return own?.content;
+    return own?.outline.content;
   }
 
   /** Joins the swarms of a player's segment. Resolves with what the site's owner should know, if anything. */
@@ -125,28 +123,25 @@ export class PageSwarms {
     // A late download is not aborted: it fills the HTTP cache.
     const loading =
       this.#manifests.get(url) ??
-      resultWithin(LAZY_START_MS, this.#download(url)).then((loaded) => loaded ?? retryLater(), retryLater);
+      resultWithin(LAZY_START_MS, this.#download(url)).then((loaded) => loaded ?? retryLater());
     this.#manifests.set(url, loading);
     return loading;
   }
 
   async #download(url: string): Promise<Loaded | undefined> {
-    const response = await fetch(marked(url));
-    const bytes = new Uint8Array(await response.arrayBuffer());
-    if (bytes.length > MAX_MANIFEST_BYTES) return undefined;
-    const { base = ".", live, parts = [], resources }: Manifest = JSON.parse(new TextDecoder().decode(bytes));
-    const folder = new URL(".", new URL(base, response.url)).href;
-    const paths = new Set(resources.map(({ path }) => path));
-    const content = await manifestSwarmId(bytes, live, sha256);
+    const outline = await loadOutline(url, {
+      load: (one) => fetch(marked(one)),
+      // They are those of the page's own manifest.
+      mirrors: url === this.#options.manifest ? this.#options.mirrors : [],
+    });
+    if (!outline) return undefined;
     // The index of a split manifest has no swarm.
-    if (parts.length === 0) this.#join(content);
+    if (!outline.isSplit) this.#join(outline.content);
     const lists: Listing = (file, forMs, playlist) => {
-      const path = normalizePath(file.slice(folder.length).replace(/[?#].*/s, ""));
-      const swarm = live || paths.has(path) ? content : parts.filter(({ from }) => from <= path).pop()?.id;
-      if (!swarm || !file.startsWith(folder)) return false;
-      this.#join(swarm, live && forMs, playlist);
-      return true;
+      const swarm = outline.contentOf(file);
+      if (swarm) this.#join(swarm, outline.isLive && forMs, playlist);
+      return Boolean(swarm);
     };
-    return { lists, content };
+    return { lists, outline };
   }
 }
