@@ -52,17 +52,29 @@ async function openSite(
 
 const sha256 = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest("hex");
 
-for (const browser of casesOf(BROWSERS))
-  test(`${browser}: what a page loads as it opens comes from a peer, unseen, and is not downloaded again`, async (t) => {
+const HOSTS = [
+  ["Chromium", "CDN/"],
+  ["Chromium", ""],
+  ["Firefox", "CDN/"],
+  ["Firefox", ""],
+] as const;
+
+for (const [browser, host] of casesOf(HOSTS))
+  test(`${browser}: what a page loads from ${host ? "a CDN" : "its host"} as it opens comes from a peer, unseen, and is not downloaded again`, async (t) => {
     const loads = casesOf([
-      ["a.data", DATA, 'byFetch("a.data")'],
-      ["b.data", bytesOf(LARGE_BYTES, 2), 'byXhr("b.data", "arraybuffer")'],
-      ["c.wasm", wasmOf(LARGE_BYTES), 'byWasm("c.wasm")'],
+      ["a.data", DATA, `byFetch("${host}a.data")`],
+      ["b.data", bytesOf(LARGE_BYTES, 2), `byXhr("${host}b.data", "arraybuffer")`],
+      ["c.wasm", wasmOf(LARGE_BYTES), `byWasm("${host}c.wasm")`],
     ] as const);
     const files = Object.fromEntries(loads.map(([name, bytes]) => [name, bytes]));
     const calls = loads.map(([, , call]) => call);
     const paths = Object.keys(files).map((name) => `/${name}`);
-    const site = await openSite(t, browser, { ...files, "index.html": pageOf(...calls) });
+    const site = await openSite(
+      t,
+      browser,
+      { ...files, "index.html": pageOf(...calls) },
+      { hasCdn: host !== "" },
+    );
     const plain = await seenBy(site.visit("/index.plain.html"));
     await site.holder(paths);
     site.stall(paths);
@@ -146,27 +158,52 @@ function sortedKeys(_: string, value: unknown): unknown {
   return value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort()) : value;
 }
 
-fullTest("a .br with a Content-Encoding comes from a peer, and is not downloaded again", async (t) => {
-  const name = "game.data.br";
-  const path = `/${name}`;
-  const site = await openSite(t, "Chromium", {
-    [name]: brotliCompressSync(textOf(2 * LARGE_BYTES), { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }),
-    "index.html": pageOf(`byFetch("${name}")`),
-  });
-  site.origin.faults.set(path, {
-    headers: { "Content-Encoding": "br" },
-  });
+for (const host of ["", "CDN/"])
+  fullTest(
+    `${host}game.data.br with a Content-Encoding comes from a peer, and is not downloaded again`,
+    async (t) => {
+      const name = "game.data.br";
+      const path = `/${name}`;
+      const site = await openSite(
+        t,
+        "Chromium",
+        {
+          [name]: brotliCompressSync(textOf(2 * LARGE_BYTES), {
+            params: { [constants.BROTLI_PARAM_QUALITY]: 1 },
+          }),
+          "index.html": pageOf(`byFetch("${host}${name}")`),
+        },
+        { hasCdn: host !== "" },
+      );
+      site.origin.faults.set(path, {
+        headers: { "Content-Encoding": "br" },
+      });
+      const plain = await seenBy(site.visit("/index.plain.html"));
+      await site.holder([`${path}/.decoded`]);
+      site.stall([path]);
+      const page = await site.visit("/index.html");
+      assert.deepEqual(await seenBy(page), plain);
+      assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
+      await page.goto("about:blank");
+      site.origin.log.reset();
+      // The Service Worker cannot make a response of the type `cors`.
+      const again = plain.map((seen) => ({ ...seen, type: "basic" }));
+      assert.deepEqual(await seenBy(site.visit("/index.html", page.browserContext())), again);
+      assert.equal(site.origin.log.bytes(path), 0);
+      assert.deepEqual(site.complaints(), []);
+    },
+  );
+
+fullTest("a .gz that a CDN sends as it is comes from a peer, although CORS hides that", async (t) => {
+  const files = {
+    "a.gz": gzipSync(textOf(2 * LARGE_BYTES), { level: 1 }),
+    "index.html": pageOf('byFetch("CDN/a.gz")'),
+  };
+  const site = await openSite(t, "Chromium", files, { hasCdn: true });
   const plain = await seenBy(site.visit("/index.plain.html"));
-  await site.holder([`${path}/.decoded`]);
-  site.stall([path]);
-  const page = await site.visit("/index.html");
-  assert.deepEqual(await seenBy(page), plain);
-  assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
-  await page.goto("about:blank");
-  site.origin.log.reset();
-  assert.deepEqual(await seenBy(site.visit("/index.html", page.browserContext())), plain);
-  assert.equal(site.origin.log.bytes(path), 0);
-  assert.deepEqual(site.complaints(), []);
+  await site.holder(["/a.gz"]);
+  site.stall(["/a.gz"]);
+  assert.deepEqual(await seenBy(site.visit("/index.html")), plain);
 });
 
 fullTest("a .gz that the origin sends as it is comes from a peer too, at the start and later", async (t) => {
@@ -188,12 +225,16 @@ fullTest("a .gz that the origin sends as it is comes from a peer too, at the sta
 for (const [kind, options] of Object.entries({
   "compresses it": { compress: true },
   "has no ranges": { ranges: false },
+  "is a CDN that compresses it": { compress: true, hasCdn: true },
 }))
   fullTest(`a file comes from a peer, by one request, if the origin ${kind}`, async (t) => {
     const site = await openSite(
       t,
       "Chromium",
-      { "a.txt": textOf(LARGE_BYTES), "index.html": pageOf('byFetch("a.txt")') },
+      {
+        "a.txt": textOf(LARGE_BYTES),
+        "index.html": pageOf(`byFetch("${"hasCdn" in options ? "CDN/" : ""}a.txt")`),
+      },
       options,
     );
     const plain = await seenBy(site.visit("/index.plain.html"));

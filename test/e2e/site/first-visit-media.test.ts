@@ -86,7 +86,15 @@ async function visitBesidePeer(
   return page;
 }
 
+const ON_CDN = [
+  ["front.mp4", '<video src="CDN/front.mp4" autoplay muted></video>'],
+  ["back.mp4", '<video autoplay muted crossorigin><source src="CDN/back.mp4"></video>'],
+  ["sound.wav", '<audio controls muted><source src="CDN/sound.wav"></audio>'],
+] as const;
+
 const CASES = [
+  ...ON_CDN.map((player) => ["Chromium", ...player] as const),
+  ...ON_CDN.map((player) => ["Firefox", ...player] as const),
   ...PLAYERS.map((player) => ["Chromium", ...player] as const),
   ["Firefox", ...PLAYERS[0]],
 ] as const;
@@ -95,7 +103,10 @@ for (const [browser, name, html] of casesOf(CASES))
   test(`${browser}: on a first visit, ${html} plays on from a peer, and starts once`, async (t) => {
     const path = `/${name}`;
     const files = { "index.html": HEAD + RECORDER + html, "empty.html": HEAD, [name]: mediaOf(t, name) };
-    const site = await openPreparedSite(t, files, { browser: await browserOf(browser) });
+    const site = await openPreparedSite(t, files, {
+      browser: await browserOf(browser),
+      hasCdn: html.includes("CDN"),
+    });
     await site.holder([path]);
     const page = await visitBesidePeer(site, path);
     await watch(page, 17);
@@ -111,10 +122,11 @@ for (const [browser, name, html] of casesOf(CASES))
       assert.deepEqual(await page.evaluate("events.slice(events.indexOf('loadedmetadata'))"), [
         "loadedmetadata",
       ]);
-    const { autoplay, preload } = (await page.evaluate(
-      `({ autoplay: ${PLAYER}.hasAttribute("autoplay"), preload: ${PLAYER}.getAttribute("preload") })`,
-    )) as Record<string, unknown>;
-    assert.deepEqual([autoplay, preload], [html.includes("autoplay"), null]);
+    const names = ["autoplay", "crossorigin", "preload"];
+    assert.deepEqual(
+      await page.evaluate(`${JSON.stringify(names)}.filter((name) => ${PLAYER}.hasAttribute(name))`),
+      names.filter((name) => html.includes(name)),
+    );
     assert.deepEqual(site.complaints(), []);
   });
 
@@ -122,12 +134,16 @@ for (const [browser, name, html] of [
   ["Chromium", ...PLAYERS[0]],
   ["Chromium", ...PLAYERS[5]],
   ["Firefox", ...PLAYERS[0]],
+  ["Chromium", ...ON_CDN[0]],
 ] as const)
   fullTest(`${browser}: a visitor who watched a part of ${html} alone seeds that part`, async (t) => {
     const path = `/${name}`;
     const files = { "index.html": HEAD + html, [name]: mediaOf(t, name) };
-    const site = await openPreparedSite(t, files, { browser: await browserOf(browser) });
-    site.setPace(path, (request) => (startOf(request) < 3.5 * MIB ? undefined : HELD));
+    const site = await openPreparedSite(t, files, {
+      browser: await browserOf(browser),
+      hasCdn: html.includes("CDN"),
+    });
+    site.setPace(path, (request) => (isProbe(request) || startOf(request) < 3.5 * MIB ? undefined : HELD));
     const first = await site.visit("/index.html");
     await watch(first, 11);
     await first.evaluate(`${PLAYER}.removeAttribute("src"), ${PLAYER}.load()`);

@@ -1,6 +1,7 @@
 import type { SegmentQuery } from "../content/segment-query.ts";
 import { pageShared } from "../platform/page-shared.ts";
 import type { Advice, CauseName } from "../protocol/advice/causes.ts";
+import type { Bypass } from "../protocol/advice/file-advice.ts";
 import { playlistOrFolder } from "./segments/canonical-names.ts";
 import type { RivuletRequestInit } from "./segments/playback.ts";
 
@@ -14,6 +15,8 @@ export interface PageNotes {
   serviced?: PageNotes["segment"];
   /** The first segments of a playlist. After a refusal the engine backs off, so the advice's probe takes them to the service. */
   opening?: Pick<SegmentQuery, "title" | "first"> & { readonly playlist: string };
+  /** The first large file that has stayed with the origin because of its request or response. */
+  bypassed?: { readonly url: string; readonly bypass: Bypass };
   /** What an adapter has said on the console. */
   advice?: Advice;
   /** What an adapter takes for the cause, should connected peers deliver nothing. */

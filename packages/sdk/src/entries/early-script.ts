@@ -8,6 +8,7 @@ import { LargeFiles } from "../site/early/large-files.ts";
 import { EARLY_SCRIPT, type EarlyScript, earlyScript, type Leading } from "../site/early/link.ts";
 import { holdPlayers } from "../site/early/players.ts";
 import { takeOver } from "../site/early/takeover.ts";
+import { WaitingDownloads } from "../site/early/waiting-downloads.ts";
 import { watchXhrs } from "../site/early/xhr.ts";
 
 /*
@@ -35,22 +36,16 @@ function start(dataset: DOMStringMap): void {
     });
 
   let leading: Leading | undefined;
-  let waiting: Download[] = [];
-  const takeOverAll = () => {
-    waiting = waiting.filter(({ isOpen }) => isOpen);
-    if (!leading) return;
-    for (const download of waiting.splice(0))
-      void takeOver(download, leading)
-        .catch(() => undefined)
-        .then(() => download.close());
-  };
+  const waiting = new WaitingDownloads();
   const onDownload = (download: Download) => {
-    waiting.push(download);
-    takeOverAll();
+    if (!leading) return waiting.add(download);
+    void takeOver(download, leading)
+      .catch(() => undefined)
+      .then(() => download.close());
   };
   const lead = (given: Leading) => {
     leading = given;
-    takeOverAll();
+    waiting.take().forEach(onDownload);
   };
   watchFetches({ files, patience, onDownload });
   watchXhrs(files);

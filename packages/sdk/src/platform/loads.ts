@@ -79,7 +79,10 @@ export function wireBytesOf({ transferSize = 0, encodedBodySize = 0, deliveryTyp
 
 export function loadOf(timing: Timing, url = timing.name): ResponseLoad {
   const { initiatorType, workerStart, responseStatus: status } = timing;
-  const { encodedBodySize: encodedBytes = 0, decodedBodySize: decodedBytes = 0 } = timing;
+  // Without Timing-Allow-Origin, Firefox tells the sizes but not whether they came from the network.
+  const sizes: Partial<Timing> =
+    timing.responseStart === 0 && timing.transferSize === 0 && !workerStart ? {} : timing;
+  const { encodedBodySize: encodedBytes = 0, decodedBodySize: decodedBytes = 0 } = sizes;
   // The engine counts and seeds its own requests.
   if (isMarked(url))
     return { kind: "response", url, status: 0, encodedBytes: 0, decodedBytes: 0, wireBytes: 0 };

@@ -27,6 +27,11 @@ export function isIpfs(input: RequestInfo | URL): boolean {
   return /^ipfs:/.test(isInstance(input, Request) ? input.url : String(input));
 }
 
+/** True for an absolute URL of another origin than this page's or worker's. */
+export function isCrossOrigin(url: string): boolean {
+  return globalThis.origin !== undefined && !url.startsWith(`${globalThis.origin}/`);
+}
+
 /** As `new URL`, but `base` may be empty, as it is where there is no page. */
 export function resolveUrl(url: string | URL, base: string): URL {
   return new URL(url, base || undefined);

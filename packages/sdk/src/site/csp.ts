@@ -2,7 +2,7 @@ import { RivuletError } from "../base/errors.ts";
 import { sleep } from "../platform/timers.ts";
 
 /** Browsers report a Content Security Policy (CSP) violation only after the attempt has failed, but within this time. */
-const REPORT_WITHIN_MS = 50;
+export const REPORT_WITHIN_MS = 50;
 
 /**
  * Loads a script that the page's CSP may block.

@@ -33,12 +33,15 @@ export function compareResponse(
   // Browsers request parts without compression. An origin that compresses them all the same stores the file compressed.
   if (isPart && contentEncoding(headers)) return "other";
   const { storedBytes } = listed;
-  if (storedBytes !== undefined && !contentEncoding(headers)) return "other";
+  // CORS may hide a Content-Encoding.
+  const mayBeEncoded = type === "cors" && !isPart;
+  if (storedBytes !== undefined && !contentEncoding(headers) && !mayBeEncoded) return "other";
   // The Content-Length of a compressed response is that of its compressed form.
   const length = isPart
     ? /\/(\d+)$/.exec(headers.get("content-range") ?? "")?.[1]
     : (storedBytes !== undefined || !contentEncoding(headers)) && headers.get("content-length");
   if (!length) return "unknown";
-  if (Number(length) !== (storedBytes ?? listed.sizeBytes)) return "other";
+  if (Number(length) !== (storedBytes ?? listed.sizeBytes))
+    return mayBeEncoded && !storedBytes ? "unknown" : "other";
   return isProved || !mayBeEdited(listed, headers.get("last-modified")) ? "listed" : "same-length";
 }

@@ -43,7 +43,15 @@ interface SiteOptions extends TestOriginOptions {
   readonly browser?: Browser | undefined;
   /** Of `rivulet prepare`. */
   readonly flags?: readonly string[];
+  /** A second site serves the folder too, and exposes no headers. `CDN` in a text file stands for its URL. */
+  readonly hasCdn?: boolean;
+  /** The CDN differs from the page's host only by its port, so both get the same cookies. */
+  readonly isSameSite?: boolean;
+  /** Of the page's host, beside a CDN. */
+  readonly pageHeaders?: Readonly<Record<string, string>>;
 }
+
+export const ALLOW_ORIGIN = { "Access-Control-Allow-Origin": "*" };
 
 /** Firefox logs this whenever a player cancels a Service Worker's response. */
 const CANCELLED = /^Error: Failed to load ‘’. A ServiceWorker intercepted/;
@@ -52,29 +60,38 @@ const CANCELLED = /^Error: Failed to load ‘’. A ServiceWorker intercepted/;
 export async function openPreparedSite(
   t: TestContext,
   files: Readonly<Record<string, string | Uint8Array>>,
-  { browser, flags = [], ...options }: SiteOptions = {},
+  { browser, flags = [], hasCdn = false, isSameSite = false, pageHeaders = {}, ...options }: SiteOptions = {},
 ) {
   const folder = plant(t, files);
   const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
-  const prepared = await runCli(["prepare", folder, "--signal", signaling.url, "--no-cache", ...flags]);
+  /** The pace of each large file; all others are fast. */
+  const paces = new Map<string, (request: IncomingMessage) => Pace | undefined>();
+  const startHost = (own: TestOriginOptions) =>
+    startTestOrigin({
+      root: folder,
+      cacheControl: "max-age=600",
+      paceOf: (request) => paces.get(request.url ?? "")?.(request),
+      ...own,
+    });
+  const origin = await startHost({ ...(hasCdn && { cors: false, headers: ALLOW_ORIGIN }), ...options });
+  const pageHost = hasCdn ? await startHost({ headers: pageHeaders }) : origin;
+  const pageUrl = hasCdn && !isSameSite ? pageHost.url.replace("127.0.0.1", "localhost") : pageHost.url;
+  const texts = Object.entries(files).flatMap(([path, text]) =>
+    typeof text === "string" ? [[path, hasCdn ? text.replaceAll("CDN", origin.url) : text] as const] : [],
+  );
+  for (const [path, text] of texts) writeFileSync(join(folder, path), text);
+  const all = [...flags, ...(hasCdn ? ["--set", `mirrors=${origin.url}/`] : [])];
+  const prepared = await runCli(["prepare", folder, "--signal", signaling.url, "--no-cache", ...all]);
   assert.equal(prepared.status, 0, prepared.stderr);
   const worker = join(folder, "rivulet-sw.js");
   writeFileSync(worker, serviceWorkerWithoutLimits(readFileSync(worker)));
-  for (const [path, html] of Object.entries(files))
+  for (const [path, html] of texts)
     if (path.endsWith(".html")) writeFileSync(join(folder, path.replace(/html$/, "plain.html")), html);
-  /** The pace of each large file; all others are fast. */
-  const paces = new Map<string, (request: IncomingMessage) => Pace | undefined>();
-  const origin = await startTestOrigin({
-    root: folder,
-    cacheControl: "max-age=600",
-    paceOf: (request) => paces.get(request.url ?? "")?.(request),
-    ...options,
-  });
   const contexts = new Set<BrowserContext>();
   const chromium = await shareChromium(contexts);
   t.after(async () => {
     await chromium.close();
-    await Promise.all([origin.close(), signaling.close()]);
+    await Promise.all([origin.close(), hasCdn && pageHost.close(), signaling.close()]);
   });
   const consoles = new Map<Page, readonly string[]>();
 
@@ -86,11 +103,13 @@ export async function openPreparedSite(
       withoutTimeLimits(opened).then(() => nearOrigin(opened)),
     );
     consoles.set(page, consoleLines);
-    await page.goto(origin.url + path, { waitUntil: "domcontentloaded" });
+    await page.goto(pageUrl + path, { waitUntil: "domcontentloaded" });
     return page;
   };
   return {
-    ...{ folder, origin, visit },
+    ...{ folder, visit },
+    /** The host of the large files. */
+    origin,
     /** Its HTTP cache is on disk. That of the other contexts refuses large files. */
     profile: chromium.browser.defaultBrowserContext(),
     consoleOf: (page: Page) => (consoles.get(page) ?? []).filter((line) => !CANCELLED.test(line)),
@@ -120,10 +139,10 @@ export async function openPreparedSite(
       }
       origin.log.reset();
     },
-    /** The next response for each file stops after `STALL_BYTES`, and only probes get another. Also clears the log. */
-    stall(paths: readonly string[]): void {
+    /** The next response for each file stops after these bytes, and only probes get another. Also clears the log. */
+    stall(paths: readonly string[], stallAfterBytes = STALL_BYTES): void {
       for (const path of paths) {
-        origin.faults.set(path, { ...origin.faults.get(path), stallAfterBytes: STALL_BYTES });
+        origin.faults.set(path, { ...origin.faults.get(path), stallAfterBytes });
         paces.set(path, (request) =>
           isProbe(request) || origin.log.requests(path).length === 1 ? undefined : HELD,
         );

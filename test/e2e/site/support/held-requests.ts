@@ -7,5 +7,6 @@ export const HELD = new Pace(30 * minute, undefined);
 
 /** The Service Worker serves a file only once the origin has confirmed it by such a request. */
 export function isProbe({ method, headers }: IncomingMessage): boolean {
-  return method === "HEAD" || /^bytes=(\d+)-\1$/.test(headers.range ?? "");
+  const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? "") ?? [];
+  return method === "HEAD" || Number(last) - Number(first) <= 1;
 }

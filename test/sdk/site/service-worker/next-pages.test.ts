@@ -15,7 +15,7 @@ function stage(t: TestContext, listed: ListedFile = wasm) {
   network.headers = { "cache-control": "no-cache", "cross-origin-resource-policy": "same-origin" };
   const heads = new OriginHeads();
   heads.record(listed, new Headers(), { isListed: true, isCached: false });
-  const pages = new NextPages({ find: () => listed }, heads);
+  const pages = new NextPages({ find: () => listed, hasMirrors: () => false }, heads);
   pages.prefetched(PAGE, [VIDEO]);
   const request = (as = listed) =>
     new Validation(new Request(VIDEO), as, heads).revalidate(heads.get(listed) ?? assert.fail(), false);

@@ -11,11 +11,15 @@ const WORTH_CANCELLING_MS = 2.5 * second;
 /** A faster response comes from the HTTP cache, or over a link to which peers would add little. */
 export const MAX_BYTES_PER_SECOND = 25 * MIB;
 
+/** A peer that has only a part of a file is worth it too. The engine requests what peers lack from the origin. */
+const NEEDED_BYTES = 8 * MIB;
+
 /**
  * The bytes that peers must have before the origin's response is cancelled; undefined if it stays, whatever they have. `rest`:
  * what it has still to send. `bytesPerSecond`: its rate, or 0 where the site trades time for savings.
  */
 export function neededFromPeers(rest: ByteRange, bytesPerSecond: number): ByteRange | undefined {
   const restMs = ((rest.end - rest.start) * second) / bytesPerSecond;
-  return bytesPerSecond < MAX_BYTES_PER_SECOND && restMs >= WORTH_CANCELLING_MS ? rest : undefined;
+  if (bytesPerSecond >= MAX_BYTES_PER_SECOND || !(restMs >= WORTH_CANCELLING_MS)) return undefined;
+  return { start: rest.start, end: Math.min(rest.end, rest.start + NEEDED_BYTES) };
 }

@@ -1,3 +1,4 @@
+import { adviceOfBypass } from "../../protocol/advice/file-advice.ts";
 // What keeps a video or a file from peers, by the page's elements, its globals, its player's requests and Resource Timing.
 
 import { servedResources } from "../../client/manifest/served-resources.ts";
@@ -75,7 +76,10 @@ function delayOf(script: Element | null): string | undefined {
   return ["defer", "async", 'type="module"'].find((attribute) => script?.matches(`[${attribute}]`));
 }
 
-export function inspectRequest({ file, personalHeader }: Symptoms): Advice | undefined {
+export function inspectRequest({ file, personalHeader, page }: Symptoms): Advice | undefined {
+  const { bypassed } = pageNotes();
+  if (bypassed && servedResources(page.options)(bypassed.url))
+    return adviceOfBypass(bypassed.bypass, withoutQuery(bypassed.url), origin);
   return file && personalHeader ? personalRequest(withoutQuery(file.url), personalHeader) : undefined;
 }
 

@@ -9,6 +9,7 @@ import { observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import type { Problem } from "../../protocol/advice/problems.ts";
+import { watchLargeLoads } from "../large-loads.ts";
 
 /** Under this key an instance has its `Symptoms`, for the debug panel. */
 export const SYMPTOMS = Symbol.for("rivulet.symptoms");
@@ -91,6 +92,7 @@ export class Symptoms {
       { buffered: true },
     );
     signal.addEventListener("abort", stop);
+    watchLargeLoads(() => this.lookSoon());
     addEventListener("playing", ({ target }) => this.played(target as HTMLVideoElement), {
       capture: true,
       signal,
@@ -154,10 +156,11 @@ export class Symptoms {
   get #hasSymptom(): unknown {
     const { stats, error } = this.rivulet;
     const { originBytes, originReasons } = stats;
-    const { segment, advice } = pageNotes();
+    const { segment, advice, bypassed } = pageNotes();
     // An error is on the console already.
     if (isSharing(stats) || error || playsExcluded()) return false;
-    if (advice || (this.video && !segment) || this.unlistedFile || this.personalHeader) return true;
+    if (advice || bypassed || (this.video && !segment) || this.unlistedFile || this.personalHeader)
+      return true;
     if (this.hasFailure && this.page.hasPlayer && originBytes === 0) return true;
     const expectsSavingsFrom = fixedWaitMs(this.page.options) ? PATIENT_BYTES : LARGE_BYTES;
     if (!segment && !this.file && originBytes < expectsSavingsFrom) return false;

@@ -1,5 +1,6 @@
 import { REASON_TEXTS } from "../signaling/reason-texts.ts";
 import type { Advice, CauseName } from "./causes.ts";
+import { fileDiffers, fileRedirected } from "./file-advice.ts";
 import * as player from "./player-advice.ts";
 import * as server from "./server-advice.ts";
 
@@ -31,6 +32,8 @@ const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> 
   "plain-video": player.plainVideo,
   "file-unlisted": player.fileUnlisted,
   "personal-request": player.personalRequest,
+  "file-redirected": fileRedirected,
+  "file-differs": fileDiffers,
   "peers-unreachable": () => ({ why: REASON_TEXTS["no-route"].why, fix: REASON_TEXTS["no-route"].advice }),
   "short-buffer": player.shortBuffer,
   "hashing-paused": server.hashingPaused,

@@ -22,6 +22,8 @@ export const CAUSES = [
   "plain-video",
   "file-unlisted",
   "personal-request",
+  "file-redirected",
+  "file-differs",
   "peers-unreachable",
   "short-buffer",
   "hashing-paused",

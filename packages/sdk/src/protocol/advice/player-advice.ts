@@ -87,7 +87,7 @@ export function fileUnlisted(url = "a large file"): Advice {
   return {
     cause: "file-unlisted",
     why: `No manifest has hashes for ${url}, so it comes from the origin.`,
-    fix: "Run `rivulet prepare` or `rivulet manifest` on the folder that has this file, and deploy the result.",
+    fix: "Run `rivulet prepare` or `rivulet manifest` on the folder that has this file, and deploy the result. If a CDN serves that folder, add `--cdn URL`.",
   };
 }
 

@@ -1,10 +1,13 @@
 import { attempt } from "../../base/attempt.ts";
-import { concatBytes, MIB } from "../../base/bytes.ts";
+import { MIB } from "../../base/bytes.ts";
 import type { BodyPart } from "../../client/bodies/resumable-body.ts";
+import { sleep } from "../../platform/timers.ts";
+import { BodyCopy } from "./body-copy.ts";
 import { ResponseRate } from "./response-rate.ts";
 
-/** So much is kept for an engine that has not started yet. A download that is further on stays with the origin. */
-const MAX_UNVERIFIED_BYTES = 48 * MIB;
+/** How far the origin's response is read ahead of the page. */
+const MAX_UNREAD_BYTES = 24 * MIB;
+const READ_AHEAD_PAUSE_MS = 100;
 
 const BODY_READERS = ["arrayBuffer", "blob", "bytes", "json", "text"].filter(
   (name) => name in Response.prototype,
@@ -21,16 +24,16 @@ export class Download {
   receivedBytes = 0;
   /** The origin's response was cancelled for another source. */
   isTakenOver = false;
+  /** What the engine has not had yet; undefined once it will get no more. */
+  copy: BodyCopy | undefined = new BodyCopy();
   readonly #abort: AbortController;
   readonly #rate = new ResponseRate(performance.now());
   readonly #unread: Uint8Array[] = [];
-  /** The latest bytes from the origin; undefined once no takeover is possible. */
-  #unverified: Uint8Array[] | undefined = [];
-  #unverifiedBytes = 0;
   #origin: ReadableStreamDefaultReader<Uint8Array> | undefined;
   #rest: BodyPart | undefined;
   #reading: Promise<void> | undefined;
   #end: { readonly error?: unknown } | undefined;
+  #endedAt: number | undefined;
 
   /** `abort`: of the request to the origin. */
   constructor(request: Request, head: Response, abort: AbortController) {
@@ -42,36 +45,30 @@ export class Download {
 
   /** Another source may still continue it. */
   get isOpen(): boolean {
-    return this.#unverified !== undefined;
+    return this.copy?.hasGap === false && !this.#end;
+  }
+
+  /** The origin's response is complete, has failed or was cancelled. */
+  get hasEnded(): boolean {
+    return this.#end !== undefined || this.isTakenOver;
+  }
+
+  /** At least this much has arrived, or will. */
+  get expectedBytes(): number {
+    return Math.max(this.receivedBytes, this.hasEnded ? 0 : Number(this.head.headers.get("content-length")));
   }
 
   /** What the origin would sustain without Rivulet. */
   get bytesPerSecond(): number {
-    return this.#rate.bytesPerSecond(performance.now());
-  }
-
-  get unverifiedBytes(): number {
-    return this.#unverifiedBytes;
-  }
-
-  /** Removes and returns the first of the unverified bytes. */
-  takeUnverified(length: number): Uint8Array {
-    const chunks = this.#unverified ?? [];
-    const taken: Uint8Array[] = [];
-    for (let missing = length; missing > 0 && chunks[0]; ) {
-      const [first] = chunks;
-      taken.push(first.subarray(0, missing));
-      if (first.byteLength > missing) chunks[0] = first.subarray(missing);
-      else chunks.shift();
-      missing -= first.byteLength;
-    }
-    this.#unverifiedBytes -= length;
-    return concatBytes(taken);
+    return this.#rate.bytesPerSecond(this.#endedAt ?? performance.now());
   }
 
   /** Reads the origin's response however slowly the page does, as the browser's own buffer would. */
   async readAhead(): Promise<void> {
-    while (this.isOpen) await this.#readOrigin();
+    while (this.isOpen) {
+      const unreadBytes = this.#unread.reduce((sum, { byteLength }) => sum + byteLength, 0);
+      await (unreadBytes < MAX_UNREAD_BYTES ? this.#readOrigin() : sleep(READ_AHEAD_PAUSE_MS));
+    }
   }
 
   /** Cancels the origin's response. `rest` has the bytes from `receivedBytes` on. */
@@ -82,9 +79,9 @@ export class Download {
     this.#abort.abort();
   }
 
-  /** The download stays with its source. */
+  /** The download stays with its source, and is copied no more. */
   close(): void {
-    this.#unverified = undefined;
+    this.copy = undefined;
   }
 
   /** Settles when there is another chunk, the body has ended, or the origin was cancelled. */
@@ -94,10 +91,8 @@ export class Download {
       if (!chunk) return this.#endWith({});
       this.#rate.add(chunk.byteLength, performance.now());
       this.#unread.push(chunk);
-      this.#unverified?.push(chunk);
+      this.copy?.push(chunk);
       this.receivedBytes += chunk.byteLength;
-      this.#unverifiedBytes += chunk.byteLength;
-      if (this.#unverifiedBytes > MAX_UNVERIFIED_BYTES) this.close();
     };
     this.#origin ??= this.head.body?.getReader();
     this.#reading ??= Promise.resolve(this.#origin?.read())
@@ -111,7 +106,7 @@ export class Download {
 
   /** A reader for the page's own buffers, once the origin's bytes only pass through. Undefined if the browser has none. */
   #directReader(): ReadableStreamBYOBReader | undefined {
-    if (this.isOpen || this.#unread.length > 0 || this.#reading || this.#rest || this.#end) return undefined;
+    if (this.copy || this.#unread.length > 0 || this.#reading || this.#rest || this.#end) return undefined;
     this.#origin?.releaseLock();
     this.#origin = undefined;
     return attempt(() => this.head.body?.getReader({ mode: "byob" }));
@@ -119,7 +114,7 @@ export class Download {
 
   #endWith(end: { readonly error?: unknown }): void {
     this.#end = end;
-    this.close();
+    this.#endedAt ??= performance.now();
   }
 
   async #next(): Promise<Uint8Array | undefined> {
@@ -155,7 +150,7 @@ export class Download {
       return request?.respond(chunk.byteLength);
     }
     // The stream detaches the chunk's whole buffer.
-    const isShared = this.isOpen || chunk.byteLength !== chunk.buffer.byteLength;
+    const isShared = this.copy || chunk.byteLength !== chunk.buffer.byteLength;
     controller.enqueue(isShared ? chunk.slice() : (chunk as Uint8Array<ArrayBuffer>));
   }
 
@@ -169,7 +164,7 @@ export class Download {
         }),
       pull: (controller: ReadableByteStreamController) => this.#pull(controller),
       cancel: () => {
-        this.close();
+        this.#endWith({});
         this.#abort.abort();
         this.#rest?.cancel();
       },

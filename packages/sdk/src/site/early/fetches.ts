@@ -7,7 +7,7 @@ import { abortable } from "../../platform/timers.ts";
 import { wrap } from "../../platform/wrap.ts";
 import { fileRequestOf } from "../service-worker/file-request.ts";
 import { Download } from "./download.ts";
-import type { LargeFiles } from "./large-files.ts";
+import { type LargeFiles, noteBypass } from "./large-files.ts";
 
 /** A folder may have small files too. */
 const MIN_BYTES = 1 * MIB;
@@ -66,6 +66,7 @@ export function largeRequest(
   if (!files.has(given?.url ?? String(input)) || !/^get$/i.test(init?.method ?? given?.method ?? "GET"))
     return undefined;
   const request = new Request(input, init);
+  if (request.mode === "cors" && request.credentials === "include") noteBypass(request.url, "cookies");
   // A browser continues a preload that the page cancels.
   const links = [...document.querySelectorAll<HTMLLinkElement>("link[rel~=preload]")];
   const isPreloaded = links.some(({ href }) => href === request.url);
@@ -83,11 +84,15 @@ async function download(
   if (parts.patience) await abortable(parts.patience, signal);
   const abort = new AbortController();
   signal.addEventListener("abort", () => abort.abort(signal.reason));
-  const known = parts.files.announce(url, false).catch(() => undefined);
+  const known = parts.files.announce(url, { isPlayed: false }).catch(() => undefined);
   const head = await send(abort.signal);
   const { status, headers, redirected } = head;
   const isSmall = Number(headers.get("content-length") ?? MIN_BYTES) < MIN_BYTES;
-  if (status !== 200 || redirected || isSmall || isPrivate(headers)) return head;
+  if (status !== 200 || isSmall) return head;
+  if (redirected || isPrivate(headers)) {
+    noteBypass(url, redirected ? "redirected" : "cookies");
+    return head;
+  }
   // A Service Worker that knows the file continues it with peers itself, unless it began compressed and without them.
   const reply = await known;
   if (reply === "has-peers" || (reply === "listed" && !contentEncoding(headers))) return head;

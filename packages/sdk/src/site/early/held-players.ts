@@ -133,7 +133,7 @@ export class HeldPlayers {
 }
 
 /** The source that a browser tries first, by https://html.spec.whatwg.org/#concept-media-load-algorithm. */
-function selectedUrl(player: HTMLMediaElement): string {
+export function selectedUrl(player: HTMLMediaElement): string {
   const isPlayable = ({ type, media }: HTMLSourceElement) =>
     (!type || player.canPlayType(type)) && (!media || matchMedia(media).matches);
   const sources = [...player.querySelectorAll<HTMLSourceElement>(":scope > source[src]")];

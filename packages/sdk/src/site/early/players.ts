@@ -1,13 +1,15 @@
 import { attempt } from "../../base/attempt.ts";
 import { second } from "../../base/time.ts";
 import { hasRivuletName } from "../../page/service-worker-name.ts";
-import { within } from "../../platform/timers.ts";
+import { resultWithin } from "../../platform/timers.ts";
 import { trustedUrl } from "../../platform/trusted-url.ts";
 import { pageUrl } from "../../platform/urls.ts";
+import { BYPASSES } from "../../protocol/advice/file-advice.ts";
+import { needsCrossOriginAttribute } from "../media-urls.ts";
 import type { ToPage, ToServiceWorker } from "../service-worker/messages.ts";
 import { startedMedia } from "../started-media.ts";
-import { HeldPlayers } from "./held-players.ts";
-import type { LargeFiles } from "./large-files.ts";
+import { HeldPlayers, selectedUrl } from "./held-players.ts";
+import { type LargeFiles, noteBypass } from "./large-files.ts";
 
 /** The Service Worker takes a round trip and about 60 ms to install. A player waits no longer than this for it. */
 const MAX_WAIT_MS = second;
@@ -47,9 +49,21 @@ export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerPa
     )
       return;
     controlled ??= startServiceWorker(new URL(worker, pageUrl()).href).catch(() => undefined);
-    const announced = controlled.then(() => Promise.all(urls.map((url) => files.announce(url, true))));
-    if (!isFirstScript || !isAboutToLoad(player) || !held.hold(player)) return;
-    void Promise.all([within(MAX_WAIT_MS, announced), patience]).then(() => held.release(player));
+    const isHeld = isFirstScript && isAboutToLoad(player) && held.hold(player);
+    const announce = async (url: string) => {
+      const heldBy = isHeld && url === selectedUrl(player) ? location.href : undefined;
+      const reply = await files.announce(url, { isPlayed: true, heldBy });
+      const bypass = BYPASSES.find((one) => one === reply);
+      if (bypass) noteBypass(url, bypass);
+      return reply;
+    };
+    const announced = controlled.then(() => Promise.all(urls.map(announce)));
+    if (!isHeld) return;
+    void Promise.all([resultWithin(MAX_WAIT_MS, announced), patience]).then(([replies]) => {
+      if (replies?.includes("readable") && held.has(player) && needsCrossOriginAttribute())
+        loadWithCors(player);
+      held.release(player);
+    });
   };
   const search = (node: Node) => {
     if (!(node instanceof Element)) return;
@@ -60,6 +74,19 @@ export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerPa
     for (const { addedNodes } of mutations) attempt(() => addedNodes.forEach(search));
   }).observe(document, { childList: true, subtree: true });
   return held;
+}
+
+/** A player keeps the mode in which it began to load, so the attribute need not stay. */
+function loadWithCors(player: HTMLMediaElement): void {
+  if (player.crossOrigin !== null) return;
+  player.crossOrigin = "anonymous";
+  const stop = new AbortController();
+  const restore = () => {
+    stop.abort();
+    player.removeAttribute("crossorigin");
+  };
+  for (const type of ["loadedmetadata", "error"])
+    player.addEventListener(type, restore, { capture: true, signal: stop.signal });
 }
 
 /** False for a player that has sent its request, or that sends none yet. */

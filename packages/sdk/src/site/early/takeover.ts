@@ -1,6 +1,7 @@
 import { concatBytes, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { neededFromPeers } from "../../client/bodies/cancelling.ts";
+import { MAX_BYTES_PER_SECOND, neededFromPeers } from "../../client/bodies/cancelling.ts";
+import { withContentRange } from "../../client/bodies/hidden-range.ts";
 import { PieceVerifier } from "../../client/bodies/piece-verifier.ts";
 import {
   after,
@@ -10,57 +11,37 @@ import {
   resumableBody,
 } from "../../client/bodies/resumable-body.ts";
 import type { CallerInit } from "../../client/http.ts";
-import { UrlMap } from "../../client/manifest/url-map.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
 import { hasGzip } from "../../platform/gzip.ts";
 import { mayBeEdited } from "../../platform/origin/freshness.ts";
 import { marked } from "../../platform/origin/mark.ts";
-import { contentEncoding, lacksRanges } from "../../platform/origin/responses.ts";
+import { isCompressed, lacksRanges } from "../../platform/origin/responses.ts";
 import { sleep } from "../../platform/timers.ts";
 import { compareResponse } from "../response-match.ts";
-import type { ListedFile } from "../service-worker/listed-files.ts";
 import type { Download } from "./download.ts";
+import { noteBypass } from "./large-files.ts";
 import type { Leading } from "./link.ts";
+import { type Listed, listedFileOf } from "./listed-download.ts";
 
 const CHECK_EVERY_MS = second / 10;
-
-type Listed = Omit<ListedFile, "url" | "root" | "manifest" | "isCurrent">;
+/** So much is verified at a time. */
+const BATCH_BYTES = 2 * MIB;
+/** So many batches may wait for the disk. Beyond that the download's copy fills, whose size is limited. */
+const MAX_ADOPTING = 8;
 
 /**
- * Continues a download with the engine, if the origin is sending the listed file and peers can help. The page gets no byte from
- * the engine unless all that it has had matches the manifest.
+ * Gives the engine the verified pieces of a download, and continues it with the engine if peers can help. The page gets no byte
+ * from the engine unless all that it has had matches the manifest.
  *
- * If the origin can resume the response by ranges, it is cancelled as soon as peers have all the rest. A compressed one cannot
+ * If the origin can resume the response by ranges, it is cancelled as soon as peers have what follows. A compressed one cannot
  * be resumed: peers send the file from its end, and the response is cancelled where the two meet.
  */
 export async function takeOver(download: Download, leading: Leading): Promise<void> {
   const { engine } = leading.tab;
   await engine.lookUp(download.request.url);
-  const listed = listedFileOf(download, leading);
-  if (listed && mayBeListed(download.head, listed)) await new Takeover(download, listed, leading).run();
-}
-
-function listedFileOf({ request: { url }, head }: Download, { tab }: Leading): Listed | undefined {
-  const { entries, rules, publishedAt } = tab.engine.catalogue();
-  const byUrl = new UrlMap(
-    rules,
-    entries.map((entry) => [entry[0], entry] as const),
-  );
-  const stored = byUrl.get(url);
-  const decoded = contentEncoding(head.headers) ? byUrl.get(decodedUrl(url)) : undefined;
-  if (!stored) return undefined;
-  const [listedUrl, sizeBytes, pieceBytes, mediaType, , hashes] = decoded ?? stored;
-  const storedBytes = decoded && stored[1];
-  return { listedUrl, sizeBytes, pieceBytes, mediaType, hashes, storedBytes, publishedAt, isOptedIn: false };
-}
-
-/** A compressed response does not tell its length, which leaves its date. */
-function mayBeListed(head: Response, listed: Listed): boolean {
-  return (
-    compareResponse(head, listed, false) !== "other" &&
-    !mayBeEdited(listed, head.headers.get("last-modified"))
-  );
+  const listed = await listedFileOf(download, engine.catalogue());
+  if (listed) await new Takeover(download, listed, leading).run();
 }
 
 class Takeover {
@@ -68,40 +49,66 @@ class Takeover {
   readonly #listed: Listed;
   readonly #leading: Leading;
   readonly #isResumable: boolean;
-  readonly #verifier: PieceVerifier;
+  #verifier: PieceVerifier;
 
   constructor(download: Download, listed: Listed, leading: Leading) {
     const { head } = download;
     this.#download = download;
     this.#listed = listed;
     this.#leading = leading;
-    this.#isResumable = !contentEncoding(head.headers) && !lacksRanges(head);
-    this.#verifier = new PieceVerifier(listed, 0, (offset, bytes) => {
-      void leading.tab.engine.adopt(listed.listedUrl, bytes, offset);
-    });
+    this.#isResumable = !isCompressed(head, listed.sizeBytes) && !lacksRanges(head);
+    this.#verifier = this.#verifierFrom(0);
   }
 
   async run(): Promise<void> {
+    const download = this.#download;
+    const { head, request } = download;
+    const { tab, worker } = this.#leading;
+    const listed = this.#listed;
+    // A compressed response does not tell its length, which leaves its date.
+    const mayBeListed =
+      compareResponse(head, listed, false) !== "other" &&
+      !mayBeEdited(listed, head.headers.get("last-modified"));
+    if (mayBeListed) await this.#offerToPeers();
+    if (download.isTakenOver) return;
+    while ((await this.#verify()) && !(download.hasEnded && download.copy?.byteLength === 0))
+      await sleep(CHECK_EVERY_MS);
+    const { hasMatched, isWrong, position } = this.#verifier;
+    if (isWrong || !mayBeListed) noteBypass(request.url, "differs");
+    else if (hasMatched && position === listed.sizeBytes)
+      worker.cached(this.#name, false, download.copy?.hasGap ? undefined : head.headers);
+    // Without Timing-Allow-Origin, nothing else counts these bytes.
+    if (head.type === "cors" && download.bytesPerSecond < MAX_BYTES_PER_SECOND) this.#count(tab);
+  }
+
+  /** Settles when the engine continues the download, or never will. */
+  async #offerToPeers(): Promise<void> {
     const download = this.#download;
     const { tab, worker, storeBytes } = this.#leading;
     const { listedUrl, sizeBytes } = this.#listed;
     // What peers send has to stay stored until the origin gets there, and must not be several times the origin's bytes.
     if (!this.#isResumable && (sizeBytes > storeBytes / 2 || !hasGzip())) return;
     void download.readAhead();
+    const isOpen = async () => (await this.#verify()) && download.isOpen;
     const isCurrent = tab.engine.isCurrent();
-    while (download.isOpen && !(await this.#isSlow()));
-    if (!download.isOpen || !(await isCurrent)) return;
+    while (download.isOpen && !(await this.#isSlow()) && (await isOpen()));
+    if (!(await isOpen()) || !(await isCurrent)) return;
     if (!this.#isResumable) tab.engine.prefetchFromEnd(listedUrl, true);
     try {
-      while (await this.#verify()) {
+      while (await isOpen()) {
         // A cancelled response is not in the HTTP cache, and only the Service Worker can give the next visit the stored file.
-        if (worker.isControlled && (await this.#canContinue()) && (await this.#verify()))
-          return this.#continue();
+        if (worker.isControlled && (await this.#canContinue()) && (await isOpen())) return this.#continue();
         await sleep(CHECK_EVERY_MS);
       }
     } finally {
       tab.engine.prefetchFromEnd(listedUrl, false);
     }
+  }
+
+  /** What the engine and the Service Worker know the response's bytes by. */
+  get #name(): string {
+    const { url } = this.#download.request;
+    return this.#listed.storedBytes === undefined ? url : decodedUrl(url);
   }
 
   /** Measures the response. A sample does not count if the page was too busy to read. */
@@ -129,23 +136,39 @@ class Takeover {
     return needed !== undefined && (await engine.availability(listedUrl, needed.start, needed.end)) === "all";
   }
 
-  /** Verifies the whole pieces that have arrived, and gives them to the engine. False once no takeover is possible. */
+  #verifierFrom(start: number): PieceVerifier {
+    const { engine } = this.#leading.tab;
+    const adopting: Promise<unknown>[] = [];
+    return new PieceVerifier(this.#listed, start, (offset, bytes) => {
+      adopting.push(engine.adopt(this.#listed.listedUrl, bytes, offset));
+      return adopting.length > MAX_ADOPTING && adopting.shift();
+    });
+  }
+
+  /** Verifies what has arrived, and gives it to the engine. False once that is another file, or no more will come. */
   async #verify(): Promise<boolean> {
-    const download = this.#download;
-    for (let left = download.unverifiedBytes; left > 0 && download.isOpen; left -= MIB)
-      await this.#verifier.add(download.takeUnverified(Math.min(left, MIB)));
-    return download.isOpen && this.#verifier.isRight;
+    const { copy } = this.#download;
+    for (const end = copy?.end ?? 0; copy && copy.start < end && !this.#verifier.isWrong; ) {
+      if (copy.start !== this.#verifier.position) this.#verifier = this.#verifierFrom(copy.start);
+      await this.#verifier.add(copy.take(BATCH_BYTES));
+    }
+    return copy !== undefined && !this.#verifier.isWrong;
+  }
+
+  /** Reports what the origin has sent. */
+  #count(tab: Leading["tab"]): void {
+    const { request, head, receivedBytes } = this.#download;
+    const encodedShare = Number(head.headers.get("content-length")) / this.#listed.sizeBytes || 1;
+    const cancelledAt = [Math.round(receivedBytes * encodedShare), receivedBytes] as const;
+    tab.report([{ kind: "request", url: request.url, cancelledAt }]);
   }
 
   #continue(): void {
     const download = this.#download;
-    const { request, head, receivedBytes } = download;
+    const { request, receivedBytes, copy } = download;
     const { tab, worker } = this.#leading;
-    const { listedUrl, sizeBytes } = this.#listed;
-    const unverified = concatBytes([
-      this.#verifier.unverified,
-      download.takeUnverified(download.unverifiedBytes),
-    ]);
+    const { sizeBytes } = this.#listed;
+    const unverified = concatBytes([this.#verifier.unverified, copy?.take() ?? new Uint8Array()]);
     let hasTriedEngine = false;
     const body = resumableBody({
       first: { read: async () => undefined, cancel: () => undefined },
@@ -160,20 +183,17 @@ class Takeover {
       },
     });
     download.continueWith(bodyPartOf({ body }));
-    worker.cached(listedUrl, false);
-    const encodedShare = Number(head.headers.get("content-length")) / sizeBytes || 1;
-    const cancelledAt = [Math.round(receivedBytes * encodedShare), receivedBytes] as const;
-    tab.report([{ kind: "request", url: request.url, cancelledAt }]);
+    worker.cached(this.#name, false);
+    this.#count(tab);
   }
 
   /** The rest of the listed file, if that continues with the same bytes that the page has had since the last verified piece. */
   async #fromEngine(unverified: Uint8Array): Promise<BodyPart | undefined> {
-    const { url, credentials, referrer, referrerPolicy } = this.#download.request;
+    const { credentials, referrer, referrerPolicy } = this.#download.request;
     const headers = { range: `bytes=${this.#download.receivedBytes - unverified.byteLength}-` };
     const rates = { origin: this.#download.bytesPerSecond };
     const init: CallerInit = { headers, credentials, referrer, referrerPolicy, isRest: true, rates };
-    const named = this.#listed.storedBytes === undefined ? url : decodedUrl(url);
-    const response = await this.#leading.tab.engine.fetchListed(named, init);
+    const response = await this.#leading.tab.engine.fetchListed(this.#name, init);
     if (!response) return undefined;
     const part = bodyPartOf(response);
     const rest = await after(unverified, part);
@@ -185,8 +205,9 @@ class Takeover {
   async #fromOrigin(start: number): Promise<BodyPart | undefined> {
     const { request, head } = this.#download;
     const { url, credentials, referrer, referrerPolicy } = request;
-    const headers = this.#isResumable ? { range: `bytes=${start}-` } : {};
-    const response = await fetch(marked(url), { headers, credentials, referrer, referrerPolicy });
+    const range = this.#isResumable ? `bytes=${start}-` : null;
+    const init = { headers: range ? { range } : {}, credentials, referrer, referrerPolicy };
+    const response = withContentRange(await fetch(marked(url), init), range);
     const part = bodyPartOf(response);
     const name = head.headers.has("etag") ? "etag" : "last-modified";
     const version = response.headers.get(name);

@@ -3,7 +3,7 @@ import { MIB } from "../../base/bytes.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import { isNative, wrap, xhrPrototype } from "../../platform/wrap.ts";
 import { largeRequest } from "./fetches.ts";
-import type { LargeFiles } from "./large-files.ts";
+import { type LargeFiles, noteBypass } from "./large-files.ts";
 
 /** As the standard has it. */
 const PROGRESS_EVERY_MS = 50;
@@ -52,6 +52,7 @@ export function watchXhrs(files: LargeFiles): void {
     const request = opened.get(xhr);
     opened.delete(xhr);
     const isBinary = /^(arraybuffer|blob)$/.test(xhr.responseType);
+    if (request && xhr.withCredentials) noteBypass(request.url, "cookies");
     if (!request || !isBinary || xhr.withCredentials || !largeRequest(files, request)) return sendNatively();
     const fetched = new FetchedXhr(xhr);
     running.set(xhr, fetched);
@@ -143,7 +144,7 @@ class FetchedXhr {
   /** Any listener may abort the request, or open the object again. */
   async #receive(head: Response, signal: AbortSignal): Promise<void> {
     const { headers } = head;
-    const total = contentEncoding(headers) ? 0 : Number(headers.get("content-length"));
+    let total = contentEncoding(headers) ? 0 : Number(headers.get("content-length"));
     let [loaded, reported, reportedAt] = [0, 0, Number.NEGATIVE_INFINITY];
     const reportProgress = () => {
       this.#enter(LOADING);
@@ -158,6 +159,8 @@ class FetchedXhr {
     const counted = countedBody(head, (bytes) => {
       signal.throwIfAborted();
       loaded += bytes;
+      // CORS hides Content-Encoding, and the length was that of the compressed body.
+      if (loaded > total) total = 0;
       if (performance.now() >= reportedAt + PROGRESS_EVERY_MS) reportProgress();
     });
     const type = headers.get("content-type")?.replace(/;.*/s, "") ?? "text/xml";

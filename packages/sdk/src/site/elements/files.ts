@@ -5,7 +5,7 @@ import { lengthOf } from "../../client/http.ts";
 import { warnInConsole } from "../../platform/console.ts";
 import { within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
-import { isPlaylist } from "../media-urls.ts";
+import { isPlaylist, isWholeMedia, needsCrossOriginAttribute } from "../media-urls.ts";
 
 /** What elements with `data-rivulet` need of Rivulet. */
 export interface AssetSource {
@@ -109,7 +109,9 @@ export class Files {
     const sizeBytes = this.#source.sizeOf(url);
     // The relative URLs of a playlist mean nothing in a Blob.
     if (sizeBytes === undefined || isPlaylist(url)) return "origin";
-    if (this.#isControlled && otherOrigin(url) === "") return "service-worker";
+    const isReached =
+      otherOrigin(url) === "" || (isWholeMedia(url, undefined) && !needsCrossOriginAttribute());
+    if (this.#isControlled && isReached) return "service-worker";
     return this.#isEngineReady && sizeBytes <= MAX_BLOB_BYTES ? "engine" : "origin";
   }
 

@@ -4,7 +4,7 @@ import { after, type BodyPart, firstByteOf } from "../../client/bodies/resumable
 import type { ByteRange } from "../../client/responses/response.ts";
 import { compressionOf, probeCompression } from "../../platform/origin/compression.ts";
 import type { Compression } from "../../platform/origin/port.ts";
-import { contentEncoding } from "../../platform/origin/responses.ts";
+import { contentEncoding, isCompressed as mayBeCompressed } from "../../platform/origin/responses.ts";
 import type { Match } from "../response-match.ts";
 import { gapEnd, type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
 import type { LeaderSource, LeaderSourceParts } from "./leader-source.ts";
@@ -24,6 +24,8 @@ export interface BodySourcesParts extends LeaderSourceParts {
   /** The range that the page requested. */
   readonly range: ByteRange;
   readonly loads: Pick<NetworkLoads, "meter">;
+  /** The network has begun to send the response's bytes, which the leader is to seed. */
+  readonly onNetworkBody?: () => void;
 }
 
 /** The sources of one response's body: the store, the leader tab and the network. Each can resume where another ended. */
@@ -73,9 +75,13 @@ export class BodySources {
   /** `match`: of the first network response; undefined for the rest of a body that has begun. */
   fromResponse(response: Response, range: ByteRange, match: Match | undefined): NetworkPart {
     const { listed, leaders, loads } = this.#parts;
-    const isCompressed = Boolean(contentEncoding(response.headers));
+    const isCompressed =
+      response.status === 200
+        ? mayBeCompressed(response, listed.sizeBytes)
+        : Boolean(contentEncoding(response.headers));
     // If peers left, the rest of a compressed response would cost more than all of it.
     const isResumable = match !== "same-length" && !isCompressed && !this.#onFirstBytes;
+    this.#parts.onNetworkBody?.();
     this.#networkPart = networkPart({
       listed,
       response,

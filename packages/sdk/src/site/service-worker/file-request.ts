@@ -11,7 +11,10 @@ export interface FileRequest {
 /** Undefined for a request that only the origin can serve, or whose page wants the origin's own response. */
 export function fileRequestOf(request: Request, origin: string): FileRequest | undefined {
   const { method, mode, credentials, cache, redirect, destination, headers, url } = request;
-  if (method !== "GET" || mode === "navigate" || !url.startsWith(`${origin}/`)) return undefined;
+  if (method !== "GET" || mode === "navigate" || !url.startsWith("http")) return undefined;
+  // Of another origin, a script can neither read an opaque response nor see where a range lies. Players: cross-origin-players.ts.
+  const isReadable = url.startsWith(`${origin}/`) || (mode === "cors" && !headers.has("range"));
+  if (!isReadable && destination !== "video" && destination !== "audio") return undefined;
   // The engine's own request.
   if (isMarked(url)) return undefined;
   // Requests of same-origin elements include credentials too, but not in mode `cors`: here the page asked for it.

@@ -45,7 +45,7 @@ type LeaderInfo = Pick<
 const CHECK_PAGES_EVERY_MS = second / 4;
 
 /** How much is kept for the next leader while there is none. */
-const MAX_QUEUED_BYTES = 24 * MIB;
+export const MAX_QUEUED_BYTES = 24 * MIB;
 /** What a message without file contents counts as. */
 const MESSAGE_BYTES = 256;
 

@@ -3,7 +3,7 @@ import type { ListedFileEntry, ListedFiles } from "../../client/manifest/listed-
 import { UrlMap } from "../../client/manifest/url-map.ts";
 import { isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import { deleteCatalogue, readCatalogues } from "../../platform/store/listed-files.ts";
-import { keyOf } from "../../platform/urls.ts";
+import { keyOf, parseUrl } from "../../platform/urls.ts";
 import { isPublished, isServed } from "./published-manifests.ts";
 
 /** A file that a manifest lists. */
@@ -30,6 +30,8 @@ export interface ListedFile {
 
 interface KnownManifest extends ListedFiles {
   readonly byUrl: UrlMap<ListedFileEntry>;
+  /** The root of its files' origin. */
+  readonly folder: string;
 }
 
 /** Pages send their `data-rivulet` URLs again on each visit. */
@@ -68,6 +70,18 @@ export class KnownManifests {
       return { ...file, url: key, manifest, publishedAt, isOptedIn: this.#optedIn.has(key), ...decoded };
     }
     return undefined;
+  }
+
+  /** Whether a URL is listed, or lies in a folder whose files a part of a manifest may list. */
+  mayList(url: string): boolean {
+    const isInFolder = ({ isSplit, rules, folder }: KnownManifest) =>
+      isSplit && [folder, ...(rules?.mirrors ?? [])].some((one) => url.startsWith(one));
+    return [...this.#known.values()].some(isInFolder) || this.find(url) !== undefined;
+  }
+
+  /** Whether pages may request a manifest's files by other URLs than the listed ones. */
+  hasMirrors(manifest: string): boolean {
+    return Boolean(this.#known.get(manifest)?.rules?.mirrors.length);
   }
 
   /** The URLs of the manifests that have parts. */
@@ -115,6 +129,7 @@ export class KnownManifests {
 
   #set(manifest: string, files: ListedFiles): void {
     const entries = files.entries.map((entry) => [entry[0], entry] as const);
-    this.#known.set(manifest, { ...files, byUrl: new UrlMap(files.rules, entries) });
+    const folder = parseUrl("/", entries[0]?.[0] ?? manifest)?.href ?? manifest;
+    this.#known.set(manifest, { ...files, folder, byUrl: new UrlMap(files.rules, entries) });
   }
 }

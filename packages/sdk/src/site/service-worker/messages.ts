@@ -4,7 +4,9 @@ import type { ByteRange } from "../../client/responses/response.ts";
 import type { WaitingMessage } from "../../page/presence/waiting-page.ts";
 import type { RemoteFetchReply, RemoteFetchRequest } from "../../page/tabs/messages.ts";
 import type { Load } from "../../platform/loads.ts";
+import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import type { CacheQuery } from "../seeding/cache-reader.ts";
+import type { Named } from "./early-players.ts";
 
 /*
  * Messages between pages and the Service Worker. The field `rivulet` marks them among a site's other messages. Page and
@@ -56,8 +58,7 @@ export type ToServiceWorker =
   | { readonly rivulet: "here" }
   | { readonly rivulet: "guarded" }
   | WaitingMessage
-  /** `isPlayed`: by a `<video>` or `<audio>`. */
-  | { readonly rivulet: "large"; readonly url: string; readonly manifest: string; readonly isPlayed: boolean }
+  | ({ readonly rivulet: "large"; readonly url: string } & Named & LargeFileUse)
   | {
       readonly rivulet: "claim";
       /** URLs of what the page's players have started to load. */
@@ -83,7 +84,13 @@ export type ToServiceWorker =
     }
   | { readonly rivulet: "listed"; readonly manifest: string; readonly catalogue: ListedFiles }
   | { readonly rivulet: "looked-up"; readonly url: string }
-  | { readonly rivulet: "had"; readonly urls: readonly string[]; readonly isCached: boolean }
+  | {
+      readonly rivulet: "had";
+      readonly urls: readonly string[];
+      readonly isCached: boolean;
+      /** Of the origin's response for the one URL, if all its bytes were the listed ones. */
+      readonly headers?: [name: string, value: string][];
+    }
   /** `page`: its URL; undefined for files that the site's owner named. */
   | { readonly rivulet: "prefetched"; readonly page: string | undefined; readonly urls: readonly string[] }
   /** The replies are described in seeding/remote-cache.ts. Earlier releases do not send these flags. */
@@ -97,8 +104,18 @@ export type ToServiceWorker =
   | { readonly rivulet: "forget" }
   | { readonly rivulet: "leave"; readonly manifest: string };
 
-/** `has-peers`: the file is listed, and its leader has peers. */
-export type LargeFileReply = "unlisted" | "listed" | "has-peers";
+export interface LargeFileUse {
+  /** By a `<video>` or `<audio>`. */
+  readonly isPlayed: boolean;
+  /** The URL of the page, if that player waits for the reply. */
+  readonly heldBy?: string | undefined;
+}
+
+/**
+ * `has-peers`: the file is listed, and its leader has peers. A waiting player with a file on another origin gets `readable`, or
+ * why that is not.
+ */
+export type LargeFileReply = "unlisted" | "listed" | "has-peers" | "readable" | Bypass;
 
 export interface DownloadLink {
   readonly url: string;

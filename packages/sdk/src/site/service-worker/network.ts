@@ -1,7 +1,19 @@
+import { withContentRange } from "../../client/bodies/hidden-range.ts";
+
 let nativeFetch: typeof fetch | undefined;
 
 /** The network itself, also where the Service Worker's `fetch` was replaced. */
 export const fetchNetwork: typeof fetch = (...request) => (nativeFetch ?? fetch)(...request);
+
+/** As `fetchNetwork`, for a file of this size or of an unknown one. See `withContentRange`. */
+export async function fetchFile(
+  sizeBytes: number | undefined,
+  input: Request | string,
+  init?: RequestInit,
+): Promise<Response> {
+  const headers = typeof input === "string" ? new Headers(init?.headers) : input.headers;
+  return withContentRange(await fetchNetwork(input, init), headers.get("range"), sizeBytes);
+}
 
 /** Other scripts of this Service Worker get `replacement` as their `fetch`. */
 export function replaceFetch(scope: { fetch: typeof fetch }, replacement: typeof fetch): void {

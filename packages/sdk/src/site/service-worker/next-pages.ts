@@ -18,10 +18,10 @@ export class NextPages {
   readonly records = new PersistentMap<readonly string[]>(NEXT_PAGES, (pages) =>
     dropOldest(pages, MAX_PAGES),
   );
-  readonly #manifests: Pick<KnownManifests, "find">;
+  readonly #manifests: Pick<KnownManifests, "find" | "hasMirrors">;
   readonly #heads: OriginHeads;
 
-  constructor(manifests: Pick<KnownManifests, "find">, heads: OriginHeads) {
+  constructor(manifests: Pick<KnownManifests, "find" | "hasMirrors">, heads: OriginHeads) {
     this.#manifests = manifests;
     this.#heads = heads;
   }
@@ -39,7 +39,9 @@ export class NextPages {
     this.records.set(pageKey(page), []);
     const unconfirmed = urls.flatMap((url) => {
       const listed = this.#manifests.find(url);
-      const known = listed && this.#heads.get(listed);
+      // The route table does not say on which host a page requests a file.
+      const known =
+        listed && !this.#manifests.hasMirrors(listed.manifest) ? this.#heads.get(listed) : undefined;
       // An origin may choose an image by the request's `Accept` header. Nothing waits for an image to be validated.
       const isImage = listed?.mediaType?.startsWith("image/");
       return known?.isListed && !known.isCached && !isFresh(known) && !isImage && listed ? [listed] : [];

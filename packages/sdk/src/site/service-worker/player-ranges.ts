@@ -4,7 +4,7 @@ import { second } from "../../base/time.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { parseContentRange } from "../../platform/origin/responses.ts";
 import { keyOf } from "../../platform/urls.ts";
-import { fetchNetwork } from "./network.ts";
+import { fetchFile } from "./network.ts";
 
 /** Enough for a first frame, at startup or after a seek. */
 const BEGINNING_BYTES = 1 * MIB;
@@ -63,7 +63,7 @@ export class PlayerRanges {
     const range = parseContentRange(headers);
     if (!range) return;
     if (range.start !== this.#next) this.#begun = { headers, start: range.start, at: performance.now() };
-    else if (this.#begun && isReplaced(this.#begun.headers, headers)) {
+    else if (this.#begun && isReplaced(this.#begun, headers)) {
       void body?.cancel().catch(() => undefined);
       throw new TypeError("The file was replaced while it was playing.");
     }
@@ -89,28 +89,34 @@ export class AllPlayerRanges {
   }
 }
 
-/** Sends a player's request to the network, for these bytes if they are given. */
+/** Sends a player's request to the network, for these bytes if they are given. `sizeBytes`: of the file. */
 export async function fetchForPlayer(
   request: Request,
-  range: ByteRange | undefined,
-  signal: AbortSignal | null = null,
+  {
+    range,
+    sizeBytes,
+    signal = null,
+  }: { range: ByteRange | undefined; sizeBytes: number | undefined; signal?: AbortSignal | null },
 ): Promise<Response> {
   // `fetch` with a signal copies the request, and the copy of an element's request has no Range header.
   const { url, credentials, referrer, referrerPolicy } = request;
   const headers = new Headers(request.headers);
   if (range) headers.set("range", `bytes=${range.start}-${range.end - 1}`);
   const init: RequestInit = { headers, credentials, referrer, referrerPolicy, signal, redirect: "manual" };
-  const response = await fetchNetwork(url, init);
+  const response = await fetchFile(sizeBytes, url, init);
   // Only the element's own request may follow a redirect to another site.
-  return response.type === "opaqueredirect" ? fetchNetwork(request) : response;
+  return response.type === "opaqueredirect" ? fetchFile(sizeBytes, request) : response;
 }
 
 /** Not by ETag: the machines of one origin may each have their own, and their own Last-Modified. */
-function isReplaced(before: Headers, now: Headers): boolean {
+function isReplaced(
+  { headers: before, at }: { readonly headers: Headers; readonly at: number },
+  now: Headers,
+): boolean {
+  // CORS hides Date.
+  const sentAt = Date.parse(before.get("date") ?? "") || performance.timeOrigin + at;
   const modified = now.get("last-modified");
-  const isNewer =
-    modified !== before.get("last-modified") &&
-    Date.parse(modified ?? "") >= Date.parse(before.get("date") ?? "");
+  const isNewer = modified !== before.get("last-modified") && Date.parse(modified ?? "") >= sentAt;
   return isNewer || parseContentRange(now)?.totalBytes !== parseContentRange(before)?.totalBytes;
 }
 

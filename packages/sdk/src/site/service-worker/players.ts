@@ -1,5 +1,5 @@
 import { PLAYERS } from "../../platform/store/indexeddb-records.ts";
-import { keyOf } from "../../platform/urls.ts";
+import { isCrossOrigin, keyOf } from "../../platform/urls.ts";
 import { isWholeMedia } from "../media-urls.ts";
 import type { FileRequest } from "./file-request.ts";
 import type { Pages } from "./leaders.ts";
@@ -95,7 +95,9 @@ export class Players {
     if (known !== undefined) return known;
     // Not recorded, as a live stream keeps adding URLs.
     if (this.mayStream(page) && !(file?.isOptedIn && isWholeMedia(url, file.mediaType))) return false;
-    const isHandled = file !== undefined && (isFirstRequest(range) || this.records.get(page) === undefined);
+    // Firefox does not pass on all requests to another origin.
+    const isSeen = this.records.get(page) === undefined && !isCrossOrigin(url);
+    const isHandled = file !== undefined && (isFirstRequest(range) || isSeen);
     this.records.set(player, isHandled);
     return isHandled;
   }
@@ -106,7 +108,7 @@ export function isPlayer({ destination }: Request): boolean {
 }
 
 /** Players request a file from its first byte before they request other ranges. */
-function isFirstRequest(range: string | null): boolean {
+export function isFirstRequest(range: string | null): boolean {
   return range === null || range.startsWith("bytes=0-");
 }
 

@@ -135,7 +135,10 @@ export class Responder {
   async #fromPeers(validating: Promise<Headers | Response>, isAvailable: boolean): Promise<PageResponse> {
     const validated = validating.catch(failure);
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
-    const isLikely = isAvailable && (this.#parts.heads.lastWasListed || this.#listed.isOptedIn);
+    const { heads } = this.#parts;
+    // The engine's requests would be in vain where CORS is missing.
+    const isReadable = !this.#validation.isCrossOrigin || heads.get(this.#listed)?.isConfirmed;
+    const isLikely = isAvailable && isReadable && (heads.lastWasListed || this.#listed.isOptedIn);
     // The engine would download what no peer has, and the probe may yet end in the page's own request.
     const isEarly =
       (isAvailable || this.#isPatient) &&
@@ -143,14 +146,17 @@ export class Responder {
       (isLikely || !(await resultWithin(SLOW_PROBE_MS, validated)));
     const early = isEarly ? this.#sources.fromStoreOrLeader(this.#range) : undefined;
     const outcome = await validated;
-    this.#parts.heads.lastWasListed = outcome instanceof Headers;
+    heads.lastWasListed = outcome instanceof Headers;
     if (!(outcome instanceof Headers)) return this.#fromOutcome(outcome, early);
     const first = await (early ?? this.#sources.fromStoreOrLeader(this.#range));
-    return first ? this.#synthesise(first, outcome) : this.#fromResponse(await fetchNetwork(this.#request));
+    return first ? this.#synthesise(first, outcome) : this.#fromResponse(await this.#validation.fetchOwn());
   }
 
   /** The outcome of the page's own request, unless peers that have all of the file connect before it. */
   async #fromNetwork(): Promise<PageResponse> {
+    // A copy of the request, which a signal needs, may have headers that cause a preflight.
+    if (this.#validation.isCrossOrigin && !this.#parts.isPlayer)
+      return this.#fromOutcome(await this.#validation.fetchOwn().catch(failure));
     const abort = new AbortController();
     let hasResponded = false;
     const fetching = this.#fetchUntil(abort.signal)
@@ -176,7 +182,10 @@ export class Responder {
     const request = this.#request;
     const isPlayersRange = this.#parts.isPlayer && request.headers.has("range");
     const range = this.#parts.playerRanges && this.#range;
-    return isPlayersRange ? fetchForPlayer(request, range, signal) : fetchNetwork(request, { signal });
+    const { sizeBytes } = this.#listed;
+    return isPlayersRange
+      ? fetchForPlayer(request, { range, sizeBytes, signal })
+      : fetchNetwork(request, { signal });
   }
 
   /**
@@ -200,6 +209,8 @@ export class Responder {
   get #headersWithoutOrigin(): Headers | undefined {
     const known = this.#parts.heads.get(this.#listed);
     if (this.#validation.isForced || (known && !mayBeStale(known))) return undefined;
+    // A missing CORS header looks like an outage.
+    if (this.#validation.isCrossOrigin && !known?.isConfirmed) return undefined;
     if (known && headersOf(known).has("content-type")) return headersOf(known);
     const isUsable = this.#listed.mediaType || !NEEDS_TYPE.has(this.#request.destination);
     if (!isUsable || isPrecompressed(storedUrl(this.#listed.listedUrl))) return undefined;
@@ -222,7 +233,9 @@ export class Responder {
     if (!isExpected || match === "other") return this.#passThrough(response);
     const isKept = mayBeCached && this.#listed.sizeBytes < LARGE_FILE_BYTES;
     // A file that is not certain to be the listed one is adopted later, if the browser's cache has it (http-cache.ts).
-    const isAdoptedLater = isKept || (this.#parts.isDownload && (mayBeCached || match === "unknown"));
+    const isAdoptedLater =
+      !this.#validation.isCrossOrigin &&
+      (isKept || (this.#parts.isDownload && (mayBeCached || match === "unknown")));
     // A known file is verified here instead, or each revalidation with its outdated ETag would download it again.
     const isVerified =
       match === "listed" ||
@@ -230,6 +243,9 @@ export class Responder {
         !this.#parts.isDownload &&
         this.#parts.heads.get(this.#listed)?.isConfirmed);
     if (isAdoptedLater && !isVerified) return this.#passThrough(response);
+    // No page can look another origin's file up in the HTTP cache, and tell that it is there.
+    if (match === "unknown" && isKept && this.#validation.isCrossOrigin)
+      this.#parts.heads.record(this.#listed, headers, { isListed: true, isCached: true });
     if (match === "unknown")
       return status === 200 && !this.#parts.isPlayer ? this.#copy(response) : this.#passThrough(response);
     const first = this.#sources.fromResponse(response, this.#range, match);
@@ -254,6 +270,7 @@ export class Responder {
   #copy(response: Response): PageResponse {
     if (!response.body || isPrivate(response.headers)) return this.#passThrough(response);
     const { manifest, listedUrl: url } = this.#listed;
+    this.#parts.onNetworkBody?.();
     const body = copiedBody(response.body, {
       onBytes: (offset, bytes) => this.#parts.leaders.adopt(manifest, { url, offset, bytes }),
       onEnd: this.#parts.keepAlive.begin(),

@@ -5,11 +5,13 @@ import { isMarked } from "../../platform/origin/mark.ts";
 import { isPersonal } from "../../platform/origin/personal.ts";
 import { DATABASE, SEGMENT_INDEX } from "../../platform/store/indexeddb-records.ts";
 import { within } from "../../platform/timers.ts";
+import { isCrossOrigin } from "../../platform/urls.ts";
 import { mayFetchSite } from "../csp.ts";
 import { downloadSupport } from "../download-support.ts";
 import { isPlaylist, isWholeMedia } from "../media-urls.ts";
 import { readCache } from "../seeding/cache-reader.ts";
 import { sendParts, sendWhole } from "../seeding/remote-cache.ts";
+import { BlockedHosts } from "./blocked-hosts.ts";
 import { Downloads } from "./downloads.ts";
 import { fileRequestOf } from "./file-request.ts";
 import { KeepAlive } from "./keep-alive.ts";
@@ -23,6 +25,7 @@ import { PeerHistory } from "./peer-history.ts";
 import { PersonalFiles } from "./personal-files.ts";
 import { isPlayer, Players } from "./players.ts";
 import { isServed } from "./published-manifests.ts";
+import type { Router } from "./router.ts";
 import type { FetchEvent, ServiceWorkerScope } from "./scope.ts";
 import { yieldToSiteServiceWorker } from "./site-service-worker.ts";
 import { OriginHeads } from "./validation.ts";
@@ -40,6 +43,7 @@ const isStandalone = /rivulet-sw[^/]*$/.test(scope.location.pathname);
 const peerHistory = new PeerHistory();
 const players = new Players(scope.clients);
 const heads = new OriginHeads();
+const blockedHosts = new BlockedHosts(self);
 const keepAlive = new KeepAlive(scope.clients);
 const routes = new PageRoutes({ pages: scope.clients, heads, keepAlive, players, peerHistory });
 const { shared } = routes;
@@ -130,7 +134,9 @@ scope.addEventListener("message", (event) => {
       return event.waitUntil(manifests.dropOutdated(message.manifest, message.content));
     case "large":
       if (isStandalone) wakeForSiteWorker(message.manifest);
-      return event.waitUntil(loaded.then(() => event.ports[0]?.postMessage(nameLargeFile(pageId, message))));
+      return event.waitUntil(
+        loaded.then(async () => event.ports[0]?.postMessage(await nameLargeFile(pageId, message))),
+      );
     case "here":
       return event.ports[0]?.postMessage("here");
     case "claim":
@@ -156,7 +162,7 @@ scope.addEventListener("message", (event) => {
     case "looked-up":
       return partLookups.done(message.url);
     case "had":
-      for (const url of message.urls) recordStored(manifests.find(url), message.isCached);
+      for (const url of message.urls) recordStored(manifests.find(url), message.isCached, message.headers);
       return;
     case "prefetched":
       // After a restart this message may be the first, and the manifests are still being read.
@@ -198,15 +204,20 @@ async function claim(
   return scope.clients.claim();
 }
 
-function nameLargeFile(
+async function nameLargeFile(
   pageId: string,
-  { url, manifest, isPlayed }: Extract<ToServiceWorker, { rivulet: "large" }>,
-): LargeFileReply {
-  const { manifests, leaders, earlyPlayers } = routes.of(pageId);
-  if (isPlayed) earlyPlayers.name(url, manifest);
+  { url, manifest, mirrors, isPlayed, heldBy }: Extract<ToServiceWorker, { rivulet: "large" }>,
+): Promise<LargeFileReply> {
+  const router = routes.of(pageId);
+  const { leaders, earlyPlayers, crossOriginPlayers } = router;
+  if (isPlayed) earlyPlayers.name(url, { manifest, mirrors });
   // A page that has registered this Service Worker early sends no `waiting`, and `retireIfRemoved` needs its manifest.
   if (isPlayed && !leaders.get(manifest)) peerHistory.record(manifest, false);
-  const listed = manifests.find(url);
+  if (heldBy && isCrossOrigin(url)) {
+    const admission = await crossOriginPlayers.admit(pageId, new Request(url, { referrer: heldBy }));
+    return typeof admission === "number" ? "readable" : admission;
+  }
+  const listed = blockedHosts.has(url) ? undefined : router.find({ url, range: null });
   if (!listed) return "unlisted";
   return leaders.get(listed.manifest)?.hasPeers ? "has-peers" : "listed";
 }
@@ -239,9 +250,14 @@ function allowStorage(): void {
  * The store has a file that was loaded without the Service Worker, or that the HTTP cache does not keep. It is served
  * from the store next time, unless the HTTP cache has it.
  */
-function recordStored(listed: ListedFile | undefined, isCached: boolean): void {
-  if (listed && (isCached || !heads.get(listed)))
-    heads.record(listed, new Headers(), { isListed: true, isCached });
+function recordStored(listed: ListedFile | undefined, isCached: boolean, headers?: HeadersInit): void {
+  const known = listed && heads.get(listed);
+  if (!listed || (known && !isCached && (known.isCached || !headers))) return;
+  heads.record(listed, new Headers(headers), {
+    isListed: true,
+    isCached,
+    ...(headers && { isConfirmed: true }),
+  });
 }
 
 function recordPrefetched({ page, urls }: Extract<ToServiceWorker, { rivulet: "prefetched" }>): void {
@@ -273,7 +289,11 @@ scope.addEventListener("fetch", (event) => {
     // Without `waitUntil`, which would keep the next Service Worker from activating. An idle one lives longer than this.
     setTimeout(() => void retireIfRemoved(taggedPages.has(event.resultingClientId ?? "")), LEADS_WITHIN_MS);
   }
-  if (/^(script|style|image)$/.test(request.destination) && fileRequestOf(request, scope.location.origin))
+  if (
+    /^(script|style|image)$/.test(request.destination) &&
+    !isCrossOrigin(request.url) &&
+    fileRequestOf(request, scope.location.origin)
+  )
     lastAsset = request.url;
   if (request.method === "GET") void loaded.then(() => recordRequest(event));
 });
@@ -300,7 +320,7 @@ function recordRequest({ request: { url, headers, mode }, clientId }: FetchEvent
   const listed = manifests.find(url);
   if (listed && !heads.get(listed)?.isCached) leaders.report(listed.manifest, load);
   // A part that is not loaded may list it.
-  if (!listed && url.startsWith(`${scope.location.origin}/`))
+  if (!listed && manifests.mayList(url))
     for (const manifest of manifests.split) leaders.report(manifest, load);
 }
 
@@ -321,16 +341,34 @@ function handle(event: FetchEvent): Promise<Response> | undefined {
   if (!mayFetch) return undefined;
   const streams = isPlayer(request) ? nativeStreams : undefined;
   const asStream = () => streams?.respond(request, event.clientId);
-  const fileRequest = fileRequestOf(request, scope.location.origin);
+  const router = routes.of(event.clientId);
+  const fileRequest = mayBeListed(request, router)
+    ? fileRequestOf(request, scope.location.origin)
+    : undefined;
   if (!fileRequest) {
     if (!streams || isLoaded || isPlaylist(request.url) || isWholeMedia(request.url, undefined))
       return asStream();
     // A segment that its page has served before must not come from the network now.
     return within(LOAD_TIMEOUT_MS, loaded).then(() => asStream() ?? streams.fromNetwork(request));
   }
+  const { url } = request;
   const respond = () => routes.of(event.clientId).respond(event, fileRequest) ?? asStream();
-  const waiting = isLoaded
-    ? routes.of(event.clientId).partLookups.wait(request.url, isPlayer(request))
-    : within(LOAD_TIMEOUT_MS, loaded);
-  return waiting ? waiting.then(() => respond() ?? fetchNetwork(request)) : respond();
+  const lookUp = () =>
+    isCrossOrigin(url) && !router.manifests.mayList(url)
+      ? undefined
+      : router.partLookups.wait(url, isPlayer(request));
+  const waiting = isLoaded ? lookUp() : within(LOAD_TIMEOUT_MS, loaded);
+  const responding = waiting ? waiting.then(() => respond() ?? fetchNetwork(request)) : respond();
+  return responding && isCrossOrigin(url) ? blockedHosts.orRedirect(url, responding) : responding;
+}
+
+/**
+ * Requests to other origins are mostly a page's API calls and third parties, so they wait for no manifest. A player does: once it
+ * has had a synthetic response, it needs them to the end.
+ */
+function mayBeListed(request: Request, { manifests }: Router): boolean {
+  const { url } = request;
+  if (!isCrossOrigin(url)) return true;
+  if (blockedHosts.has(url)) return false;
+  return isPlayer(request) ? isWholeMedia(url, undefined) : manifests.mayList(url);
 }

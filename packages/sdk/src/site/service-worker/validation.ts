@@ -1,13 +1,18 @@
 import { equalBytes } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
+import { isPrecompressed } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
+import { isDecoded } from "../../content/decoded-files.ts";
 import { lifetimeMs } from "../../platform/origin/freshness.ts";
+import { isPrivate } from "../../platform/origin/personal.ts";
 import { HEADS } from "../../platform/store/indexeddb-records.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
+import { isCrossOrigin, keyOf } from "../../platform/urls.ts";
+import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import { compareResponse, type Match } from "../response-match.ts";
 import type { ListedFile } from "./listed-files.ts";
-import { fetchNetwork } from "./network.ts";
+import { fetchFile } from "./network.ts";
 import { PersistentMap } from "./persistent-map.ts";
 
 /** Without these, browsers send `no-cache` with a request that bypasses their own cache, and a CDN may revalidate. */
@@ -22,6 +27,8 @@ const RANGE_REFUSED = new Set([400, 416, 501]);
 /** How much later than the probe the manifest may arrive. It may be on another host, which is down. */
 const MANIFEST_WAIT_MS = second;
 
+export type ValidatedFile = Omit<ListedFile, "pieceBytes" | "hashes" | "manifest">;
+
 /**
  * Validates with the origin that a request would still get the listed file, which may have changed since the manifest was
  * built. The result is the file's response headers or, when the origin has another file or an error, its response to the
@@ -29,15 +36,18 @@ const MANIFEST_WAIT_MS = second;
  */
 export class Validation {
   readonly #request: Request;
-  readonly #listed: ListedFile;
+  readonly #listed: ValidatedFile;
   readonly #heads: OriginHeads;
+  /** Any header of ours but Range would cost a preflight. */
+  readonly isCrossOrigin: boolean;
   /** The origin sent the whole file in response to the probe. */
   ignoresRanges = false;
 
-  constructor(request: Request, listed: ListedFile, heads: OriginHeads) {
+  constructor(request: Request, listed: ValidatedFile, heads: OriginHeads) {
     this.#request = request;
     this.#listed = listed;
     this.#heads = heads;
+    this.isCrossOrigin = isCrossOrigin(request.url);
   }
 
   /** The page wants no response that the origin has not confirmed for this request. */
@@ -57,11 +67,11 @@ export class Validation {
     if ((isFresh(known) && !this.isForced) || isPlaying) return headers;
     const etag = headers.get("etag");
     // If-Modified-Since would get a 304 for the older file of a rollback.
-    if (!etag) return this.probe();
+    if (!etag || this.isCrossOrigin) return this.probe();
     const range = this.#request.headers.get("range");
     const response = await this.fetch({ "if-none-match": etag, ...(range !== null && { range }) });
     // After a redirect it may be the same file, but relative URLs in it mean other files.
-    if (response.type === "opaqueredirect") return fetchNetwork(this.#request);
+    if (response.type === "opaqueredirect") return this.fetchOwn();
     if (response.status !== 304) return response;
     for (const [name, value] of response.headers) headers.set(name, value);
     return this.#accept(headers);
@@ -72,18 +82,52 @@ export class Validation {
     // No range of a file that is stored compressed can be decoded.
     if (this.#listed.storedBytes !== undefined) return this.probeByHead();
     const isCurrent = this.#listed.isCurrent();
-    const response = await this.fetch({ range: "bytes=0-0" }).catch(() => undefined);
+    const response = await this.fetch({ range: this.#probedRange }).catch(() => undefined);
     // One byte of a pre-compressed file cannot be decoded, which looks like a network error.
-    if (!response) return fetchNetwork(this.#request);
+    if (!response) return this.fetchOwn();
     const { status, type } = response;
-    const headers = headersOfProbe(response);
+    const headers = this.#headersOfProbe(response);
     this.ignoresRanges = status === 200;
     if (status !== 206 && type !== "opaqueredirect" && !RANGE_REFUSED.has(status)) return response;
     void response.body?.cancel().catch(() => undefined);
     if (await this.confirms(response, isCurrent)) return this.#accept(headers);
     if (status < 400 && this.compare(response) !== "listed")
       this.#heads.record(this.#listed, headers, { isListed: false, isCached: false });
-    return fetchNetwork(this.#request);
+    return this.fetchOwn();
+  }
+
+  /**
+   * Whether a player may get the file from requests like this one, in place of its own: undefined, or why not. Its first
+   * `revalidate` then needs no request.
+   */
+  async admit(): Promise<Bypass | "unlisted" | undefined> {
+    const known = this.#heads.get(this.#listed);
+    if (known?.isConfirmed && isFresh(known)) return undefined;
+    const isCurrent = this.#listed.isCurrent();
+    const response = await this.fetch({ range: this.#probedRange }).catch(() => undefined);
+    if (!response) return "unreadable";
+    const { type, status, headers } = response;
+    void response.body?.cancel().catch(() => undefined);
+    if (type === "opaqueredirect") return "redirected";
+    if (status === 401 || status === 403 || (isPrivate(headers) && !this.#listed.isOptedIn)) return "cookies";
+    // An origin that is failing, or ignores ranges.
+    if (status >= 500 || status === 200) return "unlisted";
+    if (this.compare(response) !== "listed") return "differs";
+    if (!(await this.confirms(response, isCurrent))) return "unlisted";
+    return void this.#heads.setEarly(this.#listed, Promise.resolve(this.#accept(headers)));
+  }
+
+  /** CORS hides the file's length in Content-Range. But this range has one byte only if the file ends where the listed one does. */
+  get #probedRange(): string {
+    const { sizeBytes } = this.#listed;
+    return this.isCrossOrigin ? `bytes=${sizeBytes - 1}-${sizeBytes}` : "bytes=0-0";
+  }
+
+  /** nginx omits Accept-Ranges from a 206. Without it, pdf.js waits for the whole file. Another origin may hide it. */
+  #headersOfProbe({ status, headers }: Response): Headers {
+    const copy = new Headers(headers);
+    if (status === 206 && !this.isCrossOrigin) copy.set("accept-ranges", "bytes");
+    return copy;
   }
 
   /** Does not confirm a file that the origin compresses on the fly, because its length is then another. */
@@ -91,15 +135,17 @@ export class Validation {
     const isCurrent = this.#listed.isCurrent();
     const head = await this.fetch({}, "HEAD").catch(() => undefined);
     const isListed = head && (await this.confirms(head, isCurrent));
-    return isListed ? this.#accept(head.headers) : fetchNetwork(this.#request);
+    return isListed ? this.#accept(head.headers) : this.fetchOwn();
   }
 
   /** Validates before the page's request, for `revalidate`. With HEAD, an origin that ignores ranges sends no body. */
   early(): void {
     const validate = async () => {
       const isCurrent = this.#listed.isCurrent();
-      const response = await this.fetch({ range: "bytes=0-0" }, "HEAD");
-      return (await this.confirms(response, isCurrent)) ? this.#accept(headersOfProbe(response)) : undefined;
+      const response = await this.fetch({ range: this.#probedRange }, "HEAD");
+      return (await this.confirms(response, isCurrent))
+        ? this.#accept(this.#headersOfProbe(response))
+        : undefined;
     };
     this.#heads.setEarly(
       this.#listed,
@@ -144,13 +190,19 @@ export class Validation {
     return headers;
   }
 
+  /** Sends the page's own request. */
+  fetchOwn(): Promise<Response> {
+    return fetchFile(this.#listed.sizeBytes, this.#request);
+  }
+
   /** Requests the file past the browser's cache. The origin may choose it by the page's `Accept`, cookies or referrer. */
   fetch(own: Record<string, string>, method = "GET"): Promise<Response> {
     const { url, credentials, referrer, referrerPolicy } = this.#request;
     const accept = this.#request.headers.get("accept");
-    const headers = { ...(this.isForced ? REVALIDATED : CACHEABLE), ...(accept && { accept }), ...own };
+    const caching = this.isForced ? REVALIDATED : CACHEABLE;
+    const headers = { ...(!this.isCrossOrigin && caching), ...(accept && { accept }), ...own };
     const init: RequestInit = { method, headers, credentials, referrer, referrerPolicy };
-    return fetchNetwork(url, { ...init, cache: "no-store", redirect: "manual" });
+    return fetchFile(this.#listed.sizeBytes, url, { ...init, cache: "no-store", redirect: "manual" });
   }
 }
 
@@ -175,25 +227,34 @@ export class OriginHeads {
   lastWasListed = false;
 
   /** Undefined when the manifest lists another version of the file by now. */
-  get({ url, root }: ListedFile): OriginHead | undefined {
-    const head = this.records.get(url);
-    return head && equalBytes(head.root, root) ? head : undefined;
+  get({ url, listedUrl, root }: ValidatedFile): OriginHead | undefined {
+    const ofVersion = (head: OriginHead | undefined) =>
+      head && equalBytes(head.root, root) ? head : undefined;
+    return ofVersion(this.records.get(url)) ?? ofVersion(this.#stored(url, listedUrl));
+  }
+
+  /** Engines report what the store has by its listed URL, which says nothing of a mirror's response. */
+  #stored(url: string, listedUrl: string): OriginHead | undefined {
+    // Only the hashes of a mirror's own response show whether it has a Content-Encoding.
+    if (!isCrossOrigin(url) || isPrecompressed(url) || isDecoded(url)) return undefined;
+    const head = this.records.get(keyOf(listedUrl));
+    return head?.isListed ? { ...head, headers: [], isConfirmed: false, isCached: false } : undefined;
   }
 
   /** `headers`: undefined unless the origin confirms the file. */
-  setEarly({ url, root }: ListedFile, headers: Promise<Headers | undefined>): void {
+  setEarly({ url, root }: ValidatedFile, headers: Promise<Headers | undefined>): void {
     this.#early.set(url, { root, until: Date.now() + EARLY_FOR_MS, headers });
   }
 
   /** The result of an early validation, for one request. */
-  takeEarly({ url, root }: ListedFile): Promise<Headers | undefined> | undefined {
+  takeEarly({ url, root }: ValidatedFile): Promise<Headers | undefined> | undefined {
     const early = this.#early.get(url);
     this.#early.delete(url);
     return early && Date.now() < early.until && equalBytes(early.root, root) ? early.headers : undefined;
   }
 
   record(
-    { url, root }: ListedFile,
+    { url, root }: ValidatedFile,
     headers: Headers,
     state: Pick<OriginHead, "isListed" | "isCached" | "isConfirmed">,
   ): void {
@@ -215,11 +276,4 @@ export function mayBeStale(head: OriginHead): boolean {
 export function isFresh(head: OriginHead, now = Date.now()): boolean {
   const headers = headersOf(head);
   return now - head.saidAt + Number(headers.get("age") ?? 0) * second < lifetimeMs(headers, head.saidAt);
-}
-
-/** nginx omits Accept-Ranges from a 206. Without it, pdf.js waits for the whole file. */
-function headersOfProbe({ status, headers }: Response): Headers {
-  const copy = new Headers(headers);
-  if (status === 206) copy.set("accept-ranges", "bytes");
-  return copy;
 }

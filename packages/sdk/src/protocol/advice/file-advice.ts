@@ -1,0 +1,41 @@
+import type { Advice } from "./causes.ts";
+import { noCors } from "./server-advice.ts";
+
+/** Why a listed file has stayed with the origin, as its response shows. Pages and Service Workers of different releases exchange these. */
+export const BYPASSES = ["unreadable", "redirected", "cookies", "differs"] as const;
+export type Bypass = (typeof BYPASSES)[number];
+
+export function fileRedirected(url = "A large file"): Advice {
+  return {
+    cause: "file-redirected",
+    why: `${url} redirects, so it is not shared.`,
+    fix: "Request it by its final URL. If that is on another host, pass the host to `rivulet prepare --cdn`.",
+  };
+}
+
+export function fileDiffers(url = "A large file"): Advice {
+  return {
+    cause: "file-differs",
+    why: `${url} differs from the manifest, or is newer, so it is not shared.`,
+    fix: "Upload the files of this build before its manifest, and purge your CDN.",
+  };
+}
+
+/** `page`: its origin. */
+export function adviceOfBypass(bypass: Bypass, url: string, page: string): Advice {
+  if (bypass === "redirected") return fileRedirected(url);
+  if (bypass === "differs") return fileDiffers(url);
+  if (bypass === "cookies")
+    return {
+      cause: "personal-request",
+      why: `${url} is private or needs cookies, so it is not shared.`,
+      fix: 'If the file is public, serve it without a login and "Cache-Control: private", and request it without credentials.',
+    };
+  // Browsers hide why a request has failed.
+  const { cause, why, fix } = noCors(url.split("/", 3).join("/"), page, url);
+  return {
+    cause,
+    why,
+    fix: `${fix} If it does, check for a redirect, a login, or a CSP whose connect-src lacks that host.`,
+  };
+}

@@ -1,0 +1,58 @@
+import { MIB } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
+import { within } from "../../platform/timers.ts";
+import type { KeepAlive } from "./keep-alive.ts";
+import { type Leaders, MAX_QUEUED_BYTES } from "./leaders.ts";
+import { wakePages } from "./wake.ts";
+
+/**
+ * With this much of a player's file in memory, a page without peers starts its engine, which stores it. Only Chromium's HTTP
+ * cache keeps ranges: in other browsers, the next visit downloads again what the store lacks.
+ */
+const PLAYED_BYTES = ("userAgentData" in (globalThis.navigator ?? {}) ? 16 : 4) * MIB;
+
+/** A page's first request may come before `rivulet.js` listens. */
+const WAKE_ATTEMPTS = 10;
+const WAKE_EVERY_MS = second / 2;
+
+/** What the network has brought while no page runs an engine waits in memory (`Leaders`). This keeps it from being lost. */
+export class QueuedCopies {
+  readonly #leaders: Leaders;
+  readonly #keepAlive: Pick<KeepAlive, "begin">;
+  #isKeptAlive = false;
+
+  constructor(leaders: Leaders, keepAlive: Pick<KeepAlive, "begin">) {
+    this.#leaders = leaders;
+    this.#keepAlive = keepAlive;
+  }
+
+  /** A player has requested a part of one of this manifest's files. */
+  played(manifest: string): void {
+    if (this.#leaders.get(manifest)) return;
+    if (this.#leaders.queuedBytes >= PLAYED_BYTES) wakePages(manifest);
+    this.#stayAlive();
+  }
+
+  /** A response of this size has begun to arrive, with a large file of this manifest. */
+  async downloads(manifest: string, bytes: number): Promise<void> {
+    const leaders = this.#leaders;
+    if (leaders.get(manifest)) return;
+    this.#stayAlive();
+    if (leaders.queuedBytes + bytes <= MAX_QUEUED_BYTES) return;
+    for (let left = WAKE_ATTEMPTS; left > 0 && !leaders.get(manifest); left--) {
+      wakePages(manifest);
+      await within(WAKE_EVERY_MS, leaders.changed);
+    }
+  }
+
+  /** An idle Service Worker is terminated, with what it has queued. */
+  #stayAlive(): void {
+    if (this.#isKeptAlive) return;
+    const release = this.#keepAlive.begin();
+    this.#isKeptAlive = true;
+    void this.#leaders.changed.then(() => {
+      this.#isKeptAlive = false;
+      release();
+    });
+  }
+}

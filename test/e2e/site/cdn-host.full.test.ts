@@ -1,0 +1,181 @@
+// What is particular to a file on another origin. The first-visit and differential tests have its main paths.
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import type { Page } from "puppeteer-core";
+import { MIB } from "#sdk/base/bytes.ts";
+import { bytesOf } from "#test/support/client/sample.ts";
+import { waitForStats } from "#test/support/pages/visit.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { HEAD, LARGE_BYTES, mediaOf, openPreparedSite, sharedFirefox } from "./support/first-visit.ts";
+import { HELD, isProbe } from "./support/held-requests.ts";
+
+type Site = Awaited<ReturnType<typeof openPreparedSite>>;
+
+const firefox = sharedFirefox();
+const FILM = "/front.mp4";
+const PLAYER = `<video src="CDN${FILM}" autoplay muted onplaying="playbackRate = 16" onended="window.seen = duration"
+  onerror="window.seen = 'error'"></video>`;
+
+const seenBy = (page: Page) => waitFor(() => page.evaluate("window.seen"), { seconds: 90 });
+const said = (site: Site, page: Page, cause: string) =>
+  waitFor(() => site.consoleOf(page).some((line) => line.includes(`(${cause})`)), { seconds: 60 });
+
+interface Obstacle {
+  readonly cause: string;
+  readonly options?: Parameters<typeof openPreparedSite>[2];
+  readonly arrange?: (site: Site, t: TestContext) => void;
+}
+
+const OBSTACLES: Record<string, Obstacle> = {
+  "sends no CORS header": { cause: "no-cors", options: { headers: {} } },
+  redirects: {
+    cause: "file-redirected",
+    arrange: ({ origin }, t) => {
+      origin.files.set("/moved.mp4", mediaOf(t, "front.mp4"));
+      origin.faults.set(FILM, { status: 302, headers: { Location: "/moved.mp4" } });
+    },
+  },
+  "has another version": {
+    cause: "file-differs",
+    arrange: ({ folder }, t) => writeFileSync(join(folder, FILM), mediaOf(t, "film.webm")),
+  },
+};
+
+for (const browser of ["Chromium", "Firefox"])
+  for (const [what, { cause, options, arrange }] of Object.entries(OBSTACLES))
+    test(`${browser}: a video plays by its own requests, after one probe, if its CDN ${what}`, async (t) => {
+      const files = {
+        "index.html": HEAD + PLAYER,
+        "empty.html": HEAD,
+        [FILM.slice(1)]: mediaOf(t, "front.mp4"),
+      };
+      const own = browser === "Firefox" ? await firefox() : undefined;
+      const site = await openPreparedSite(t, files, { hasCdn: true, browser: own, ...options });
+      await site.holder([FILM]);
+      arrange?.(site, t);
+      const plain = await seenBy(await site.visit("/index.plain.html"));
+      site.origin.log.reset();
+      const page = await site.visit("/index.html");
+      assert.deepEqual([await seenBy(page), typeof plain], [plain, "number"]);
+      const added = site.origin.log
+        .requests()
+        .filter(({ headers }) => headers["sec-fetch-mode"] !== "no-cors");
+      assert.deepEqual(
+        added.map(({ bytes }) => bytes <= 2),
+        [true],
+      );
+      await said(site, page, cause);
+    });
+
+test("a video that needs a cookie gets it, and the console says why it is not shared", async (t) => {
+  const site = await openPreparedSite(
+    t,
+    { "index.html": HEAD + PLAYER, "login.html": HEAD, [FILM.slice(1)]: mediaOf(t, "front.mp4") },
+    { hasCdn: true, isSameSite: true },
+  );
+  const login = await site.visit("/login.plain.html");
+  await login.evaluate('document.cookie = "session=1"');
+  // The one request without the cookie.
+  site.origin.faults.set(FILM, { status: 403, times: 1 });
+  const page = await site.visit("/index.html", login.browserContext());
+  assert.equal(typeof (await seenBy(page)), "number");
+  const [probe, ...own] = site.origin.log.requests(FILM).map(({ headers }) => headers.cookie);
+  assert.deepEqual([probe, [...new Set(own)]], [undefined, ["session=1"]]);
+  await said(site, page, "personal-request");
+});
+
+const MODULE = `window.seen = "${"x".repeat(20_000)}".length`;
+
+for (const browser of ["Chromium", "Firefox"])
+  test(`${browser}: a script and a video still load from a CDN that the Service Worker's connect-src forbids`, async (t) => {
+    const site = await openPreparedSite(
+      t,
+      {
+        "empty.html": HEAD,
+        "module.html": `${HEAD}<script type="module" src="CDN/app.js"></script>`,
+        "index.html": HEAD + PLAYER,
+        "app.js": MODULE,
+        [FILM.slice(1)]: mediaOf(t, "front.mp4"),
+      },
+      {
+        hasCdn: true,
+        browser: browser === "Firefox" ? await firefox() : undefined,
+        pageHeaders: { "Content-Security-Policy": "connect-src 'self' ws:" },
+      },
+    );
+    await site.holder(["/app.js", FILM]);
+    const first = await site.visit("/empty.html");
+    await waitFor(() =>
+      first.evaluate("window.Rivulet?.current?.stats.peers.length > 0 && Rivulet.controlled"),
+    );
+    assert.equal(await seenBy(await site.visit("/module.html", first.browserContext())), 20_000);
+    assert.equal(typeof (await seenBy(await site.visit("/index.html", first.browserContext()))), "number");
+  });
+
+for (const browser of ["Chromium", "Firefox"])
+  test(`${browser}: the next page's module on a CDN is prefetched from a peer, and only probed`, async (t) => {
+    const site = await openPreparedSite(
+      t,
+      {
+        "empty.html": HEAD,
+        "index.html": `${HEAD}<a href="/next.html">Next</a>`,
+        "next.html": `${HEAD}<script type="module" src="CDN/app.js"></script>`,
+        "app.js": MODULE,
+      },
+      { hasCdn: true, browser: browser === "Firefox" ? await firefox() : undefined, compress: true },
+    );
+    await site.holder(["/app.js"]);
+    const page = await site.visit("/index.html");
+    await waitFor(() => page.evaluate("window.Rivulet?.current?.stats.prefetchedBytes >= 20000"));
+    await waitFor(() => page.evaluate("Rivulet.controlled"));
+    site.setPace("/app.js", (request) => (isProbe(request) ? undefined : HELD));
+    assert.equal(await seenBy(await site.visit("/next.html", page.browserContext())), 20_000);
+    assert.deepEqual(
+      site.origin.log.requests("/app.js").map(({ bytes }) => bytes),
+      [1],
+    );
+  });
+
+const STREAMING = `${HEAD}<script>
+  fetch("CDN/model.bin").then(async ({ body }) => {
+    let length = 0;
+    for await (const chunk of body) length += chunk.length;
+    window.seen = length;
+  });
+</script>`;
+
+test("a visitor who is alone keeps a file of a CDN without an engine, and seeds it when a peer comes", async (t) => {
+  const site = await openPreparedSite(
+    t,
+    { "index.html": STREAMING, "model.bin": bytesOf(LARGE_BYTES) },
+    { hasCdn: true },
+  );
+  const first = await site.visit("/index.html");
+  await seenBy(first);
+  await waitForStats({ page: first }, ({ tracker }) => tracker === "up");
+  const scripts =
+    'performance.getEntriesByType("resource").filter(({ name }) => name.includes("rivulet-site")).length';
+  assert.equal(await first.evaluate(scripts), 0);
+  site.stall(["/model.bin"]);
+  assert.equal(await seenBy(await site.visit("/index.html")), LARGE_BYTES);
+  assert.equal(site.origin.log.requests("/model.bin").filter(({ bytes }) => bytes > 1).length, 1);
+});
+
+test("a visitor who is alone stores the end of a file that exceeds its quota, and seeds that", async (t) => {
+  const [sizeBytes, quotaBytes] = [40 * MIB, 16 * MIB];
+  const site = await openPreparedSite(
+    t,
+    { "index.html": STREAMING, "model.bin": bytesOf(sizeBytes) },
+    { hasCdn: true, flags: ["--set", `quota-bytes=${quotaBytes}`, "--set", `memory-bytes=${4 * MIB}`] },
+  );
+  const first = await site.visit("/index.html");
+  await seenBy(first);
+  await waitFor(() => first.evaluate("navigator.storage.estimate().then(({ usage }) => usage > 12e6)"), {
+    seconds: 60,
+  });
+  // The origin stops where the holder's part has begun.
+  site.stall(["/model.bin"], sizeBytes - 0.75 * quotaBytes);
+  assert.equal(await seenBy(await site.visit("/index.html")), sizeBytes);
+});
