@@ -44,6 +44,8 @@ export interface BuildOptions extends PublishedFolder {
   readonly hasPartsFolder?: boolean;
   readonly cache?: HashCache | undefined;
   readonly scans?: Scans;
+  /** Paths that pages load in a way that Rivulet cannot serve. */
+  readonly unshared?: ReadonlySet<string>;
   /** Set for a folder that is being written to. Without it, a file that cannot be hashed is an error. */
   readonly uploads?: Uploads | undefined;
   readonly limits?: Partial<BuildLimits>;
@@ -124,7 +126,7 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
   const paths = files.map(({ path }) => path);
   const parts = isSplit ? splitManifest(paths, lines) : [];
   const stored = files.filter(({ path }) => !isDecoded(path));
-  const { rows, nextPageBytes } = await findRoutes(stored, base, options.scans);
+  const { rows, nextPageBytes } = await findRoutes(stored, base, options);
   const routeParts = isSplit || options.hasPartsFolder ? splitRoutes(rows) : [];
   const routes =
     routeParts.length > 0 ? routeParts.map(({ from, id }) => ({ from, id })) : inlineRoutes(rows);

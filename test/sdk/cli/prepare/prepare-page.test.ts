@@ -12,6 +12,7 @@ const SETUP: SiteSetup = {
   root: "/",
   attributes: new Map([["data-signal", "wss://signal.example"]]),
   ownWorkers: [],
+  isListed: (path) => SETUP.sizes.has(path),
   minImageBytes: 100,
   minLinkBytes: 100,
   sizes: new Map(
@@ -276,4 +277,41 @@ test("the tag's attributes are read as the page reads them", () => {
     false,
   );
   assert.match(withSet("data-patience-ms", "3_000").text, / defer>/);
+});
+
+const CDN = "https://cdn.example/x/";
+const WITH_CDN = { ...SETUP, attributes: new Map([...SETUP.attributes, ["data-mirrors", CDN]]) };
+
+test("on a CDN, only images with CORS are prefetched, and no download link is marked", () => {
+  const images = ["", "crossorigin", "crossorigin=use-credentials"].map(
+    (how) => `<img ${how} src="${CDN}a.jpg">`,
+  );
+  const { images: counted, links } = prepare(`${images.join("")}<a href="${CDN}a.zip">`, WITH_CDN);
+  assert.deepEqual([counted, links], [1, 0]);
+});
+
+test("a CSP that blocks the CDN is reported", () => {
+  const notesUnder = (sources: string) =>
+    prepare(
+      `<head><meta http-equiv="Content-Security-Policy" content="connect-src wss: ${sources}">`,
+      WITH_CDN,
+    ).notes;
+  assert.match(notesUnder("'self'").join(), /add https:\/\/cdn.example to connect-src/);
+  assert.deepEqual(notesUnder("*.example"), []);
+});
+
+test("a mirror's path is not taken for the site's", () => {
+  for (const html of [`<base href="${CDN}"><img src="a.jpg">`, '<img src="/static/a.jpg">']) {
+    const pages = new Map([["index.html", new HtmlPage(Buffer.from(html))]]);
+    assert.equal(detectRoot(pages, SETUP.isListed, [CDN, "/static/"]), undefined, html);
+  }
+});
+
+test("under a <base> on the CDN, the tag needs the site's own host", () => {
+  const html = `<base href="${CDN}">`;
+  const { text } = prepare(html, { ...WITH_CDN, root: "https://www.example/" });
+  assert.match(text, /data-worker="https:\/\/www.example\/rivulet-sw.js"/);
+  const { hasWorker, notes } = prepare(html, WITH_CDN);
+  assert.equal(hasWorker, false);
+  assert.match(notes.join(), /--base/);
 });

@@ -7,7 +7,7 @@ import { isDeferred, type PageHead } from "./page-head.ts";
 import type { PageUrls } from "./page-urls.ts";
 
 /** What the early tag takes over from Rivulet's own. */
-const SHARED = ["data-manifest", "nonce", "charset", "data-rivulet-prepared"];
+const SHARED = ["data-manifest", "data-mirrors", "nonce", "charset", "data-rivulet-prepared"];
 
 /**
  * Adds the tag for `rivulet-early.js`, before the page's own scripts. False if it would be of no use.

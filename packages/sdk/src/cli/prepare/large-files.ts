@@ -4,6 +4,7 @@ import { MIB } from "../../base/bytes.ts";
 import { mediaTypeOf } from "../../base/http.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { isCompressedCopy } from "../decoded-files.ts";
+import { absoluteUrlsIn, absoluteUrlsOf, mayNameData } from "../routes/absolute-urls.ts";
 import { attributeOf, type Element, type HtmlPage, textOf } from "./html-page.ts";
 import { DOWNLOAD } from "./marks.ts";
 import type { PageUrls } from "./page-urls.ts";
@@ -28,8 +29,6 @@ const PAGE = /\.html?$/i;
 const NOT_FETCHED = /\.(html?|m?js|css|map|ts|m4s)$/i;
 const NAME = /[\w%@~+.-]+/g;
 const OWN_TAG = /<script[^>]*data-rivulet-prepared[^>]*>/g;
-/** What these name, the browser loads itself. */
-const BROWSER_ELEMENTS = ["a", "img", "link", "meta"];
 
 export interface PageLoads {
   /** Paths of files, and of folders. */
@@ -38,18 +37,22 @@ export interface PageLoads {
   readonly hasMedia: boolean;
   /** The scripts that may load them. */
   readonly scripts: readonly Element[];
+  /** The URLs with a host, in the markup and in those scripts, that may name them. */
+  readonly absoluteUrls: readonly string[];
 }
 
 export class LargeFiles {
   /** By the name of a large file, or of a script that may load some. */
   readonly #loaded = new Map<string, Set<ListedFile>>();
+  /** By the name of a script: the absolute URLs of large files in it, and in the scripts that it names. */
+  readonly #absoluteUrls = new Map<string, Set<string>>();
   readonly #byPath: ReadonlyMap<string, ListedFile>;
   /** Data that nothing names: a script computes its URL. */
   #unnamed: readonly ListedFile[] = [];
 
   private constructor(large: readonly ListedFile[]) {
     this.#byPath = new Map(large.map((file) => [file.path, file]));
-    for (const file of large) this.#add(basename(file.path), [file]);
+    for (const file of large) add(this.#loaded, basename(file.path), [file]);
   }
 
   static async find(files: readonly ListedFile[]): Promise<LargeFiles> {
@@ -65,17 +68,15 @@ export class LargeFiles {
 
   /** `own`: Rivulet's tags of an earlier run. */
   loadsOf(page: HtmlPage, path: string, urls: PageUrls, own: readonly Element[]): PageLoads {
-    if (this.#byPath.size === 0) return { paths: [], files: [], hasMedia: false, scripts: [] };
-    const elements = page.elements.filter(
-      (one) => !own.includes(one) && !BROWSER_ELEMENTS.includes(one.tagName),
-    );
+    if (this.#byPath.size === 0)
+      return { paths: [], files: [], hasMedia: false, scripts: [], absoluteUrls: [] };
+    const elements = page.elements.filter((one) => !own.includes(one) && mayNameData(one));
     const scripts = elements.filter(isExecuted);
     const folder = path.slice(0, path.lastIndexOf("/") + 1);
     const isBelow = (file: ListedFile) => file.path.startsWith(folder);
     const namedBy = (element: Element): ListedFile[] => {
       const values = element.attrs.map(({ value }) => value);
-      const text = [...values, element.tagName === "script" ? textOf(element) : ""].join(" ");
-      const byName = [...namesIn(text)].flatMap((name) => {
+      const byName = namesOf(element).flatMap((name) => {
         // Each of a site's games may have a `game.data`.
         const all = [...(this.#loaded.get(name) ?? [])];
         return all.some(isBelow) ? all.filter(isBelow) : all;
@@ -96,6 +97,10 @@ export class LargeFiles {
       files,
       hasMedia: files.some(isMedia),
       scripts: usable.every(isMedia) ? naming : scripts,
+      absoluteUrls: elements.flatMap((element) => [
+        ...absoluteUrlsOf(element),
+        ...namesOf(element).flatMap((name) => [...(this.#absoluteUrls.get(name) ?? [])]),
+      ]),
     };
   }
 
@@ -104,28 +109,41 @@ export class LargeFiles {
       ({ path, sizeBytes }) => (SCRIPT.test(path) || PAGE.test(path)) && sizeBytes <= MAX_SCANNED_BYTES,
     );
     const known = new Set([...large, ...scanned].map(({ path }) => basename(path)));
+    const isLarge = (name: string) => this.#loaded.has(name);
     const named = new Set<string>();
     const scripts: [name: string, names: string[]][] = [];
     for (const { path, location } of scanned) {
       // Names are ASCII, also in UTF-16. Unreadable files are reported when they are hashed.
-      const text = await readFile(location, "latin1").catch(() => "");
-      const names = [...namesIn(text.replaceAll("\0", "").replace(OWN_TAG, ""))].filter((name) =>
-        known.has(name),
-      );
+      const text = (await readFile(location, "latin1").catch(() => "")).replaceAll("\0", "");
+      const names = [...namesIn(text.replace(OWN_TAG, ""))].filter((name) => known.has(name));
       for (const name of names) named.add(name);
+      if (!SCRIPT.test(path)) continue;
+      const urls = names.some(isLarge) ? absoluteUrlsIn(text) : [];
       // Cloned, because V8 keeps a file's whole text as long as any substring.
-      if (SCRIPT.test(path)) scripts.push([basename(path), structuredClone(names)]);
+      scripts.push([basename(path), structuredClone(names)]);
+      add(
+        this.#absoluteUrls,
+        basename(path),
+        structuredClone(urls.filter((url) => [...namesIn(url)].some(isLarge))),
+      );
     }
     for (let depth = 0; depth < MAX_DEPTH; depth++)
       for (const [script, names] of scripts)
-        for (const name of names) this.#add(script, this.#loaded.get(name) ?? []);
+        for (const name of names) {
+          add(this.#loaded, script, this.#loaded.get(name) ?? []);
+          add(this.#absoluteUrls, script, this.#absoluteUrls.get(name) ?? []);
+        }
     this.#unnamed = large.filter(({ path }) => !named.has(basename(path)) && isData(path));
   }
+}
 
-  #add(name: string, files: Iterable<ListedFile>): void {
-    for (const file of files)
-      this.#loaded.set(name, (this.#loaded.get(name) ?? new Set<ListedFile>()).add(file));
-  }
+function add<Value>(sets: Map<string, Set<Value>>, name: string, values: Iterable<Value>): void {
+  for (const value of values) sets.set(name, (sets.get(name) ?? new Set<Value>()).add(value));
+}
+
+function namesOf(element: Element): string[] {
+  const values = element.attrs.map(({ value }) => value);
+  return [...namesIn([...values, element.tagName === "script" ? textOf(element) : ""].join(" "))];
 }
 
 function namesIn(text: string): ReadonlySet<string> {

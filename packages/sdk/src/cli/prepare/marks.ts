@@ -42,7 +42,7 @@ function unmark(page: HtmlPage, element: Element): ReadonlyMap<string, string> {
   return own;
 }
 
-export function countImages(page: HtmlPage, isLarge: IsLarge): number {
-  const images = page.all("img").map((image) => imageSources(image).flatMap(({ srcset }) => srcset));
-  return images.filter((candidates) => candidates.some(([url]) => isLarge(url))).length;
+export function countImages(page: HtmlPage, counts: (url: string, image: Element) => boolean): number {
+  const candidatesOf = (image: Element) => imageSources(image).flatMap(({ srcset }) => srcset);
+  return page.all("img").filter((image) => candidatesOf(image).some(([url]) => counts(url, image))).length;
 }

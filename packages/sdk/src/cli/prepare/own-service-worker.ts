@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { MIB } from "../../base/bytes.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { attributeOf, type HtmlPage, textOf } from "./html-page.ts";
-import { PageUrls } from "./page-urls.ts";
+import { PageUrls, type SiteLocation } from "./page-urls.ts";
 
 export interface OwnServiceWorker {
   readonly path: string;
@@ -38,7 +38,7 @@ export function registrationsIn(code: string): { url: string; scope: string | un
 export async function findOwnServiceWorkers(
   pages: ReadonlyMap<string, HtmlPage>,
   files: ReadonlyMap<string, ListedFile>,
-  root: string | undefined,
+  location: SiteLocation,
 ): Promise<OwnServiceWorker[]> {
   const read = async (path = "") => {
     const file = files.get(path);
@@ -46,7 +46,7 @@ export async function findOwnServiceWorkers(
   };
   const scopes = new Map<string, string>();
   for (const [pagePath, page] of pages) {
-    const urls = new PageUrls(page, pagePath, root);
+    const urls = new PageUrls(page, pagePath, location);
     let code = "";
     for (const script of page.all("script")) {
       const source = attributeOf(script, "src");

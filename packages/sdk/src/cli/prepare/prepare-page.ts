@@ -2,7 +2,9 @@ import { basename } from "node:path/posix";
 import { attempt } from "../../base/attempt.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { readScriptTag, readSiteTag } from "../../page/script-attributes.ts";
+import { isShareable } from "../routes/element-requests.ts";
 import { addEarlyTag } from "./early-tag.ts";
+import { type FileHosts, type ForeignFile, foreignLargeFiles, hostsOf } from "./file-hosts.ts";
 import { attributeOf, type Element, formatAttributes, type HtmlPage } from "./html-page.ts";
 import type { LargeFiles, PageLoads } from "./large-files.ts";
 import { countImages, replaceMarks } from "./marks.ts";
@@ -11,6 +13,7 @@ import { PageHead } from "./page-head.ts";
 import { PagePolicy } from "./page-policy.ts";
 import { PageUrls } from "./page-urls.ts";
 import { SITE_SCRIPT } from "./scripts.ts";
+import { mirrorsIn } from "./tag-options.ts";
 
 export interface SiteSetup {
   /** The URL of the site's folder, or its path; undefined for relative URLs. */
@@ -23,6 +26,7 @@ export interface SiteSetup {
   readonly minLinkBytes: number;
   /** Of the files that may be marked, by path. */
   readonly sizes: ReadonlyMap<string, number>;
+  readonly isListed: (path: string) => boolean;
   readonly largeFiles?: LargeFiles | undefined;
 }
 
@@ -36,6 +40,9 @@ export interface PreparedPage {
   readonly hasWorker?: boolean;
   /** The large files that can come from peers while the page opens. */
   readonly earlyFiles?: PageLoads["files"] | undefined;
+  /** Those that cannot, because the page names them on a host that was not given. */
+  readonly foreignFiles?: readonly ForeignFile[];
+  readonly hosts?: FileHosts;
   /** What the site's owner should know; each is followed by the names of its pages. */
   readonly notes: readonly string[];
 }
@@ -47,17 +54,26 @@ const PREPARED = "data-rivulet-prepared";
 export function preparePage(page: HtmlPage, path: string, setup: SiteSetup): PreparedPage {
   const refusal = whyNoTag(page, path);
   if (refusal) return { hasTag: false, images: 0, links: 0, notes: [refusal] };
-  const urls = new PageUrls(page, path, setup.root);
   const policy = new PagePolicy(page);
   const nonce = policy.nonce === undefined ? [] : [["nonce", policy.nonce] as const];
   const { earlier, byHand } = tagsIn(page);
+  const mirrors = [
+    setup.attributes.get("data-mirrors"),
+    byHand && attributeOf(byHand, "data-mirrors"),
+  ].flatMap(mirrorsIn);
+  const urls = new PageUrls(page, path, { root: setup.root, mirrors });
+  const hosts = hostsOf(page, urls, setup.isListed);
   const head = new PageHead(page, earlier);
   const sizeOf = (url: string) => setup.sizes.get(urls.pathOf(url) ?? "") ?? 0;
   const isServed = !byHand || attributeOf(byHand, "data-manifest") !== undefined;
-  const links = replaceMarks(page, (url) => isServed && sizeOf(url) >= setup.minLinkBytes);
+  // A download from another host does not reach the Service Worker.
+  const links = replaceMarks(
+    page,
+    (url) => isServed && !urls.onOtherHost(url) && sizeOf(url) >= setup.minLinkBytes,
+  );
   if (byHand) {
     const hasWorker = namesWorker(attributeOf(byHand, "data-worker"));
-    return { hasTag: true, hasWorker, images: 0, links, notes: handTagNotes(byHand, setup) };
+    return { hasTag: true, hasWorker, hosts, images: 0, links, notes: handTagNotes(byHand, setup) };
   }
 
   // One scope has one Service Worker, so Rivulet's would compete with the site's own.
@@ -78,18 +94,25 @@ export function preparePage(page: HtmlPage, path: string, setup: SiteSetup): Pre
   // Unless its response names a charset, a script is decoded in the page's encoding.
   if (page.isUtf16) attributes.set("charset", "utf-8");
   // No element changes: the page prefetches those of its own files that the browser has not loaded yet.
-  const hasWorker = namesWorker(attributes.get("data-worker"));
-  const images = hasWorker ? countImages(page, (url) => sizeOf(url) >= setup.minImageBytes) : 0;
+  const hasWorker = namesWorker(attributes.get("data-worker")) && !urls.lacksOwnHost;
+  const isWorthPrefetching = (url: string, image: Element) =>
+    sizeOf(url) >= setup.minImageBytes && (!urls.onOtherHost(url) || isShareable(image));
+  const images = hasWorker ? countImages(page, isWorthPrefetching) : 0;
   if (images > 0) {
     const named = [urls.urlOf(path).replaceAll(",", "%2C"), attributes.get("data-prefetch")];
     attributes.set("data-prefetch", named.filter(Boolean).join());
   }
   const loads = hasWorker ? setup.largeFiles?.loadsOf(page, path, urls, earlier) : undefined;
-  const earlyFiles = loads && addEarlyTag(head, urls, loads, attributes) ? loads.files : undefined;
+  // The early tag names them all the same, since that host may be the site's own.
+  const foreignFiles = loads ? foreignLargeFiles(loads, urls, setup.isListed) : [];
+  const lost = new Set([...foreignFiles.map((file) => file.path), ...hosts.unshared]);
+  const hasEarlyTag = loads && addEarlyTag(head, urls, loads, attributes);
+  const earlyFiles = hasEarlyTag ? loads.files.filter((file) => !lost.has(file.path)) : undefined;
   const tag = `<script${formatAttributes(attributes)}></script>`;
   if (isPatient) head.insertBeforeDeferred(tag);
   else head.append(tag);
-  return { hasTag: true, hasWorker, earlyFiles, images, links, rival, notes: policyNotes(policy, setup) };
+  const notes = [...policyNotes(policy, setup), ...cdnNotes(policy, urls)];
+  return { hasTag: true, hasWorker, earlyFiles, foreignFiles, hosts, images, links, rival, notes };
 }
 
 /**
@@ -167,6 +190,16 @@ function policyNotes(policy: PagePolicy, { attributes }: SiteSetup): string[] {
       ? []
       : [`Peers are blocked: add ${socket.origin} to connect-src in the CSP of`]),
   ];
+}
+
+function cdnNotes(policy: PagePolicy, { cdns, lacksOwnHost }: PageUrls): string[] {
+  if (lacksOwnHost)
+    return [
+      "The Service Worker must be on the site's own host: pass that host's URL as --base, because <base> names the CDN in",
+    ];
+  return cdns
+    .filter((url) => !policy.allows({ kind: "connect", url }))
+    .map(({ origin }) => `The CDN's files are not shared: add ${origin} to connect-src in the CSP of`);
 }
 
 function namesWorker(worker: string | undefined): boolean {

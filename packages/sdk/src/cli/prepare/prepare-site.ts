@@ -8,10 +8,11 @@ import { listFolder } from "../manifest-builder.ts";
 import { HtmlPage } from "./html-page.ts";
 import { LargeFiles } from "./large-files.ts";
 import { findOwnServiceWorkers } from "./own-service-worker.ts";
-import { detectRoot } from "./page-urls.ts";
+import { detectRoot, type SiteLocation } from "./page-urls.ts";
 import { Precaches } from "./precache.ts";
 import { type PreparedPage, preparePage, restorePage, type SiteSetup } from "./prepare-page.ts";
 import { writeScripts } from "./scripts.ts";
+import { mirrorsIn } from "./tag-options.ts";
 
 export interface SiteOptions
   extends Pick<SiteSetup, "root" | "attributes" | "minImageBytes" | "minLinkBytes"> {
@@ -27,8 +28,9 @@ export interface SiteOptions
   readonly onPage?: (done: number, total: number) => void;
 }
 
-export interface PreparedSite {
-  readonly root: string | undefined;
+export interface PreparedSite extends SiteLocation {
+  /** Paths that a page loads from a CDN without `crossorigin`. */
+  readonly unshared: ReadonlySet<string>;
   readonly precacheNotes: readonly string[];
   readonly changedScripts: number;
   readonly pages: readonly (PreparedPage & { readonly name: string; readonly isChanged: boolean })[];
@@ -49,8 +51,9 @@ export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
   const pageFiles = pagesAmong(listing.files, directory);
   const surveyed = new Map<string, HtmlPage>();
   for (const file of pageFiles.slice(0, SURVEYED_PAGES)) surveyed.set(file.path, await readPage(file));
-  const root = options.root ?? detectRoot(surveyed, (path) => files.has(path));
-  const ownWorkers = await findOwnServiceWorkers(surveyed, files, root);
+  const mirrors = mirrorsIn(options.attributes.get("data-mirrors"));
+  const root = options.root ?? detectRoot(surveyed, (path) => files.has(path), mirrors);
+  const ownWorkers = await findOwnServiceWorkers(surveyed, files, { root, mirrors });
   // A page's size changes with its marks, and precompressed files bypass peers.
   const markable = [...files.values()].filter(({ name }) => !isPage(name) && !isPrecompressed(name));
   // A precache list names all files.
@@ -59,6 +62,7 @@ export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
     ...options,
     root,
     ownWorkers,
+    isListed: (path) => files.has(path),
     largeFiles: options.isRemoving ? undefined : await LargeFiles.find(loaders),
     sizes: new Map(markable.map(({ path, sizeBytes }) => [path, sizeBytes])),
   };
@@ -79,7 +83,8 @@ export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
         options.onPage?.(++done, pageFiles.length);
       });
       const precacheNotes = await precaches.update(listing.files, ownWorkers, changes);
-      return { root, precacheNotes, changedScripts, pages };
+      const unshared = new Set(pages.flatMap(({ hosts }) => hosts?.unshared ?? []));
+      return { root, mirrors, unshared, precacheNotes, changedScripts, pages };
     },
     join(directory, ORIGINALS_FOLDER),
   );

@@ -34,6 +34,7 @@ const ARGUMENTS = {
   "mark-bytes N": "with --mark: the minimum size for both",
   "set NAME=VALUE...": "add data-NAME to the tag, for example patience-ms=3000; repeatable",
   "base PATH": "the URL or path that DIR is served under, such as /docs/; the path is detected by default",
+  "cdn URL...": "the URL under which a CDN also serves DIR, such as https://cdn.example/; repeatable",
   "exclude GLOB...": "neither edit nor list matching files; repeatable, as for rivulet manifest",
   "include GLOB...": "list files that are excluded by default; repeatable",
   split: `split the manifest into parts, which is the default above ${SPLIT_ABOVE_FILES} files`,
@@ -44,7 +45,7 @@ const ARGUMENTS = {
 export const prepareCommand: Command<typeof ARGUMENTS> = {
   summary: "add Rivulet to a built site: rivulet prepare DIR --signal URL",
   options: ARGUMENTS,
-  usage: `Usage: rivulet prepare DIR --signal URL [--set NAME=VALUE]... [OPTIONS]
+  usage: `Usage: rivulet prepare DIR --signal URL [--cdn URL]... [--set NAME=VALUE]... [OPTIONS]
        rivulet prepare DIR --remove
 
 Adds Rivulet to the built site in DIR: copies the scripts, puts the script tag into every HTML page, and writes the
@@ -69,7 +70,15 @@ ${describeOptions(ARGUMENTS)}
     const cache = values["no-cache"] ? undefined : await HashCache.open(directory);
     const splitAbove = values["no-split"] ? undefined : values.split ? 0 : SPLIT_ABOVE_FILES;
     const progress = isInteractive(terminal.stderr) && terminal.stderr;
-    const manifest = await buildManifest({ ...options, cache, splitAbove, progress, hasPartsFolder: true });
+    const { unshared } = site;
+    const manifest = await buildManifest({
+      ...options,
+      cache,
+      splitAbove,
+      progress,
+      unshared,
+      hasPartsFolder: true,
+    });
     const [isManifestChanged] = await Promise.all([saveManifest(output, manifest), cache?.save()]);
 
     const outcome = { directory: given, site, manifest, isManifestChanged, scripts: scripts.size };
@@ -89,7 +98,7 @@ export async function readSiteOptions(
   // The tag gets the URL as it was written.
   const signal = signalOption(values.signal) && (values.signal ?? process.env.RIVULET_SIGNAL);
   const options = {
-    attributes: isRemoving ? new Map() : readTagOptions(signal, values.set ?? []),
+    attributes: isRemoving ? new Map() : readTagOptions(signal, values.set ?? [], values.cdn ?? []),
     root: values.base === undefined ? undefined : parseRoot(values.base),
     ...parseMarking(values.mark === true, values["mark-bytes"]),
     ...globsBelow(given, values),

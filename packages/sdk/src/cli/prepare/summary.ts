@@ -3,6 +3,7 @@ import { counted, someOf } from "../../base/names.ts";
 import { decoded } from "../../content/url-path.ts";
 import type { BuiltManifest } from "../manifest-builder.ts";
 import { omissions } from "../manifest-report.ts";
+import { type ForeignFile, foreignAmong } from "./file-hosts.ts";
 import type { PreparedSite } from "./prepare-site.ts";
 
 export interface Outcome {
@@ -24,6 +25,7 @@ export function summaryOf(outcome: Outcome, isMarking: boolean): string[] {
   return [
     isChanged ? `Prepared ${directory}` : `${directory} is up to date`,
     `  Pages     ${counted(tagged, "page")} with the tag, for ${root === undefined ? "any URL path" : root.replace(/^\//, "the URL path /")}`,
+    ...cdnLines(site),
     ...(isMarking
       ? [
           `  Marked    ${counted(total("images"), "image")}, ${counted(total("links"), "download link")}`,
@@ -37,11 +39,21 @@ export function summaryOf(outcome: Outcome, isMarking: boolean): string[] {
   ];
 }
 
+function cdnLines({ mirrors, unshared }: PreparedSite): string[] {
+  if (mirrors.length === 0) return [];
+  const names = someOf(Array.from(unshared, decoded));
+  return [
+    `  CDN       ${mirrors.join(", ")}`,
+    ...(unshared.size > 0 ? [`            Not shared there without crossorigin="anonymous": ${names}`] : []),
+  ];
+}
+
 function savingsOf({ site, manifest: { nextPageBytes } }: Outcome): string {
   if (!site.pages.some(({ hasTag }) => hasTag)) return "nothing: no page has the tag";
   if (!site.pages.some(({ hasWorker }) => hasWorker))
     return "nothing of pages' files: Rivulet's Service Worker is off";
-  const most = nextPageBytes.at(-1);
+  const isForeign = foreignAmong(site.pages.flatMap(({ hosts }) => hosts ?? [])).size > 0;
+  const most = isForeign ? undefined : nextPageBytes.at(-1);
   const median = nextPageBytes[nextPageBytes.length >> 1] ?? 0;
   const next =
     most && `up to ${formatBytes(most)} on a next page (median ${formatBytes(median)}) if a peer has seen it`;
@@ -50,6 +62,10 @@ function savingsOf({ site, manifest: { nextPageBytes } }: Outcome): string {
     const names = someOf(large.map(({ name, sizeBytes }) => `${name} (${formatBytes(sizeBytes)})`));
     return `on a first page, if a peer has loaded it: ${names}${next ? `\n            ${next}` : ""}`;
   }
+  if (!next && foreignNotes(site).length > 0)
+    return "nothing: pages load their files from a host that was not given";
+  if (!next && site.unshared.size > 0)
+    return "nothing on a next page: none was found with further files that can be shared";
   if (!next) return "nothing on a next page: none was found with listed files that the home page lacks";
   return `${next}; little on a first page`;
 }
@@ -74,12 +90,40 @@ export function notesOf({ directory, site, manifest }: Outcome): string[] {
         ]
       : []),
     ...Array.from(notes, (note) => `${note} ${someOf(pagesWith(note))}.`),
+    ...foreignNotes(site),
     ...omissions(manifest, directory),
     ...site.precacheNotes,
     ...[...new Set(site.pages.flatMap(({ rival }) => rival ?? []))].flatMap((path) =>
       workerNotes(path, site.root),
     ),
   ];
+}
+
+/** One for each folder that could be a mirror, and for each URL that no mirror would cover. */
+function foreignNotes({ pages }: PreparedSite): string[] {
+  const ofElements = foreignAmong(pages.flatMap(({ hosts }) => hosts ?? []));
+  const groups = new Map<string, { first: ForeignFile; paths: Set<string>; pages: Set<string> }>();
+  for (const { name, hosts, foreignFiles = [] } of pages)
+    for (const file of [...foreignFiles, ...(hosts?.foreign.filter((one) => ofElements.has(one)) ?? [])]) {
+      const key = file.folder ?? file.url;
+      const group = groups.get(key) ?? { first: file, paths: new Set(), pages: new Set() };
+      groups.set(key, group);
+      group.paths.add(decoded(file.path));
+      group.pages.add(name);
+    }
+  return [...groups.values()].flatMap(({ first: { folder, url }, ...group }) => {
+    const [files, where] = [someOf([...group.paths]), someOf([...group.pages])];
+    return folder
+      ? [
+          `No saving is expected for ${files}, named under ${folder} in ${where}.`,
+          `  If that is your CDN, pass --cdn ${folder}`,
+          `  If it is the site's own host, pass --base ${folder}`,
+        ]
+      : [
+          `No saving is expected for ${files}, named as ${url} in ${where}.`,
+          "  If that is the same file, give it the same path on the CDN as in this folder, and pass --cdn.",
+        ];
+  });
 }
 
 function workerNotes(path: string, root: string | undefined): string[] {

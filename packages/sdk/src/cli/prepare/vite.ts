@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { readArguments } from "../command.ts";
+import { readArguments, type Values } from "../command.ts";
 import { prepareCommand, readSiteOptions } from "./prepare.ts";
 import { prepareSite } from "./prepare-site.ts";
 
@@ -19,14 +19,21 @@ interface ViteConfig {
   readonly build: { readonly outDir: string; readonly ssr?: boolean | string };
 }
 
-/** A Vite plugin that runs `rivulet prepare` inside the build. */
+/** A Vite plugin that runs `rivulet prepare` inside the build. A `base` that is a full URL is passed as `--cdn`. */
 export function rivulet({ signal, set = {}, flags = [] }: RivuletViteOptions = {}): { name: string } {
   const args = Object.entries(set).map(([name, value]) => `--set=${name}=${value}`);
   if (signal) args.push(`--signal=${signal}`);
-  const { values } = readArguments([...args, ...flags], prepareCommand.options);
+  const values: Values<typeof prepareCommand.options> = readArguments(
+    [...args, ...flags],
+    prepareCommand.options,
+  ).values;
   let config: ViteConfig;
   let written: string | undefined;
-  const withBase = () => (config.base.startsWith("/") ? { base: config.base, ...values } : values);
+  const withBase = (): typeof values => {
+    const { base } = config;
+    if (/^(https?:)?\/\//i.test(base)) return { ...values, cdn: [base, ...(values.cdn ?? [])] };
+    return base.startsWith("/") ? { base, ...values } : values;
+  };
   const last = (handler: () => Promise<void>) => ({ order: "post", sequential: true, handler });
   const plugin = {
     name: "rivulet",

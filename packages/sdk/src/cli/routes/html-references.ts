@@ -3,7 +3,7 @@ import type { ImageSource, RouteFile } from "../../content/routes.ts";
 import { attributeOf, type Element, type HtmlPage, textOf } from "../prepare/html-page.ts";
 import { looksLikePath, type References, scriptReferences, styleReferences } from "./text-references.ts";
 
-const LOADED_LINK = /(^|\s)(stylesheet|preload|modulepreload)(\s|$)/i;
+export const LOADED_LINK: RegExp = /(^|\s)(stylesheet|preload|modulepreload)(\s|$)/i;
 const SCRIPT_TYPE = /^(module|(text|application)\/(javascript|json)|)$/i;
 /** Few browsers decode these, and the others skip such a `<source>`. */
 const RARE_IMAGE_TYPE = /jxl|hei[cf]/i;

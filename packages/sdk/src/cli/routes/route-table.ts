@@ -27,11 +27,14 @@ const MAX_STRINGS = 1000;
 /** What frameworks call the page for routes that are not prerendered. */
 const SHELLS = ["200.html", "index.csr.html", "index.html"];
 
-/** Finds what the pages, scripts and style sheets among these files load. */
+/**
+ * Finds what the pages, scripts and style sheets among these files load.
+ * @param unshared paths that do not count in `nextPageBytes`
+ */
 export async function findRoutes(
   files: readonly ListedFile[],
   base: string | undefined,
-  scans?: Scans,
+  { scans, unshared }: { readonly scans?: Scans; readonly unshared?: ReadonlySet<string> } = {},
 ): Promise<SiteRoutes> {
   const scanned = files.filter(
     ({ path, sizeBytes }) => mayLoadOthers(path) && sizeBytes <= MAX_SCANNED_BYTES,
@@ -64,7 +67,7 @@ export async function findRoutes(
   const home = new Set(choosePaths(routes.get("")?.files ?? [], DESKTOP));
   const bytesOf = (loaded: readonly RouteFile[] = []) =>
     choosePaths(loaded, DESKTOP).reduce(
-      (sum, path) => sum + (home.has(path) ? 0 : (sizes.get(path) ?? 0)),
+      (sum, path) => sum + (home.has(path) || unshared?.has(path) ? 0 : (sizes.get(path) ?? 0)),
       0,
     );
   const next = pages

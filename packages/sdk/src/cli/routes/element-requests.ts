@@ -1,0 +1,43 @@
+import { attributeOf, type Element, type HtmlPage } from "../prepare/html-page.ts";
+import { imageSources, LOADED_LINK } from "./html-references.ts";
+
+export interface ElementRequest {
+  /** As written. */
+  readonly url: string;
+  /** Whether Rivulet can serve it on another origin than the page's. */
+  readonly isShareable: boolean;
+}
+
+/** What a page's scripts, style sheets, images and media load. Links and metadata load nothing. */
+export function elementRequests(page: HtmlPage): ElementRequest[] {
+  return page
+    .all("script", "link", "img", "video", "audio", "source")
+    .flatMap((element) => urlsOf(element).map((url) => ({ url, isShareable: isShareable(element) })));
+}
+
+/** Without `crossorigin`, the response is opaque. With credentials, it may be meant for one visitor. */
+export function isShareable(element: Element): boolean {
+  const owner = element.tagName === "source" ? (element.parentNode as Element) : element;
+  const crossOrigin = attributeOf(owner, "crossorigin")?.toLowerCase();
+  if (crossOrigin !== undefined) return crossOrigin !== "use-credentials";
+  return (
+    isPlayer(owner) ||
+    attributeOf(owner, "type") === "module" ||
+    attributeOf(owner, "rel") === "modulepreload" ||
+    owner.attrs.some(({ name }) => /^data-rivulet(-srcset)?$/.test(name))
+  );
+}
+
+function urlsOf(element: Element): string[] {
+  const { tagName, parentNode } = element;
+  if (tagName === "img") return imageSources(element).flatMap(({ srcset }) => srcset.map(([url]) => url));
+  if (tagName === "source" && !isPlayer(parentNode)) return [];
+  if (tagName === "link" && !LOADED_LINK.test(attributeOf(element, "rel") ?? "")) return [];
+  const url =
+    attributeOf(element, "data-rivulet") || attributeOf(element, tagName === "link" ? "href" : "src");
+  return url ? [url] : [];
+}
+
+function isPlayer(node: Element["parentNode"]): boolean {
+  return node?.nodeName === "video" || node?.nodeName === "audio";
+}
