@@ -168,7 +168,7 @@ const OTHERS: readonly Mistake[] = [
   ["a report-only policy", "warning csp", /report-only/, headers("/", { "Content-Security-Policy-Report-Only": "default-src 'none'" })],
   ["Trusted Types without rivulet", "failed csp", /rivulet to trusted-types/, csp("require-trusted-types-for 'script'; trusted-types app")],
   ["marked images without blob:", "warning csp", /blob: to img-src/, (site) => { site.csp("img-src *"); site.edit("/index.html", "<img src", "<img data-rivulet"); }],
-  ["a manifest that the Service Worker may not read", "warning csp", /rivulet-sw\.js blocks the manifest/, async (site) => { await useCdn(site, true); site.headers("/rivulet-sw.js", { "Content-Security-Policy": "default-src 'self'" }); }],
+  ["a manifest that the Service Worker may not read", "warning csp", /rivulet-sw\.js blocks the manifest/, async (site) => { const cdn = await site.cdn(); cdn.files.set("/rivulet.json", Buffer.from(site.text("/rivulet.json").replace('"resources"', `"base": "${site.origin.url}/", "resources"`))); site.attribute("data-manifest", `${cdn.url}/rivulet.json`); site.headers("/rivulet-sw.js", { "Content-Security-Policy": "default-src 'self'" }); }],
   ["downloads without frames", "warning csp", /'self' to frame-src/, csp("frame-src 'none'")],
   ["a CSP on the Service Worker", "failed csp", /CSP of \/rivulet-sw\.js/, headers("/rivulet-sw.js", { "Content-Security-Policy": "default-src 'none'" })],
   ["a signaling server that is down", "failed websocket", /connection was refused/, async (site) => site.attribute("data-signal", `ws://127.0.0.1:${await freePort()}`)],

@@ -26,18 +26,20 @@ const BYPASSES = {
 };
 
 export function bypassOf(
-  { file, response }: Sample,
+  { file, response, isCrossOrigin }: Sample,
   { index }: SiteManifest,
 ): keyof typeof BYPASSES | undefined {
   const [control, modified] = [
     response.headers.get("cache-control") ?? "",
     response.headers.get("last-modified"),
   ];
-  if (variesByVisitor(response.headers.get("vary")) || /\bprivate\b(?!=)/i.test(control))
+  // CORS hides Vary from the page. On another origin the hashes decide, and no date does.
+  const vary = isCrossOrigin ? null : response.headers.get("vary");
+  if (variesByVisitor(vary) || /\bprivate\b(?!=)/i.test(control))
     return "with Cache-Control: private, or a Vary such as Cookie or Accept";
   if (response.isRedirected) return "that redirect";
   const listed = { ...file, listedUrl: file.url.href, publishedAt: index.publishedAt };
-  if (/immutable/i.test(control) || !mayBeEdited(listed, modified)) return undefined;
+  if (isCrossOrigin || /immutable/i.test(control) || !mayBeEdited(listed, modified)) return undefined;
   return `that ${modified && index.publishedAt ? "are" : "may be"} newer than the manifest`;
 }
 
@@ -46,9 +48,8 @@ export function checkCaching(setup: Setup, manifest: SiteManifest, samples: read
   const ms = lifetimeMs(response.headers, Date.now());
   const isVersioned = !index.live && VERSIONED.test(setup.options.manifest.replace(/^\w+:\/\/[^/]*/, ""));
   const isLong = ms > (index.live ? MAX_LIVE_LIFETIME_MS : MAX_LIFETIME_MS) && !isVersioned;
-  const own = samples.filter(
-    ({ file, verdict }) => verdict === "same" && file.url.origin === workerUrlOf(setup)?.origin,
-  );
+  const hasWorker = workerUrlOf(setup)?.origin === setup.url.origin;
+  const handled = hasWorker ? samples.filter(({ verdict }) => verdict === "same") : [];
   const findings = [
     isLong &&
       warning(
@@ -56,7 +57,7 @@ export function checkCaching(setup: Setup, manifest: SiteManifest, samples: read
         'Serve it with "Cache-Control: no-cache".',
       ),
     ...Object.entries(BYPASSES).map(([which, fix]) => {
-      const those = own.filter((sample) => bypassOf(sample, manifest) === which);
+      const those = handled.filter((sample) => bypassOf(sample, manifest) === which);
       return warnOf(those, `The Service Worker bypasses files ${which}`, fix);
     }),
   ];

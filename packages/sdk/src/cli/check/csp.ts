@@ -2,6 +2,7 @@ import { parseUrl } from "../../platform/urls.ts";
 import { CspPolicy } from "../csp-policy.ts";
 import { attributeOf, locationOf } from "../prepare/html-page.ts";
 import { type Finding, failed, ok, warning, worstOf } from "./checklist.ts";
+import { CDN_FILES } from "./file-sample.ts";
 import type { HttpResponse } from "./http-client.ts";
 import type { Need } from "./need.ts";
 import type { Scripts } from "./scripts.ts";
@@ -36,6 +37,7 @@ export function checkCsp(
     const own: Need[] = [{ kind: "connect", url: worker.url, what: "its requests" }];
     // It confirms files by the origin's current manifest.
     for (const need of needs) if (need.what === "the manifest") own.push({ ...need, isOptional: true });
+    own.push(...needs.filter(({ what }) => what === CDN_FILES));
     for (const policy of CspPolicy.ofHeaders(worker.headers, worker.url)) {
       const violations = own.flatMap((need) => violationOf(policy, need, worker.url));
       findings.push(...describe(policy, `The CSP of ${worker.url.pathname}`, violations));

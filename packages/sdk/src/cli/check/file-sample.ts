@@ -14,6 +14,10 @@ import type { Visitor } from "./visitor.ts";
 /** A listed file, and what the origin sends for it. */
 export interface Sample {
   readonly file: ListedFile;
+  /** Its listed URL, or that on a mirror. */
+  readonly url: URL;
+  /** That is not the page's origin. */
+  readonly isCrossOrigin: boolean;
   /** The start of the response to a plain request. */
   readonly response: HttpResponse;
   /** About how much of its size the origin sends, after compression. */
@@ -23,6 +27,9 @@ export interface Sample {
   /** `decoded`: it is stored compressed, and browsers decode it to bytes that are not listed. */
   readonly verdict: "same" | "changed" | "missing" | "denied" | "decoded";
 }
+
+/** What messages call the requests to another origin. */
+export const CDN_FILES = "the CDN's files";
 
 const MAX_FILES = 12;
 const MAX_LIVE_FILES = 3;
@@ -59,15 +66,22 @@ export function chooseFiles(setup: Setup, manifest: SiteManifest): ListedFile[] 
 }
 
 /** Downloads the first pieces of a file and its last one, and compares them with the manifest. */
-export async function sampleFile(visitor: Visitor, file: ListedFile): Promise<Sample> {
-  const { url, sizeBytes, pieceBytes } = file;
-  const what = "the files";
+export async function sampleFile(visitor: Visitor, file: ListedFile, url: URL = file.url): Promise<Sample> {
+  const { sizeBytes, pieceBytes } = file;
+  const isCrossOrigin = url.origin !== visitor.page.url.origin;
+  const what = isCrossOrigin ? CDN_FILES : "the files";
   const hashedBytes = pieceBytes > MAX_PIECE_BYTES ? 0 : pieceBytes;
   const maxBytes = Math.min(sizeBytes, Math.max(HEAD_BYTES, hashedBytes));
   const response = await visitor.fetch(url, { what, maxBytes });
   const { status, headers, body, isWhole } = response;
   const isEncoded = contentEncoding(headers) !== undefined;
-  const sample = { file, response, sentShare: isEncoded ? gzipSync(body).length / body.length : 1 };
+  const sample = {
+    file,
+    url,
+    isCrossOrigin,
+    response,
+    sentShare: isEncoded ? gzipSync(body).length / body.length : 1,
+  };
   if (status === 401 || status === 403) return { ...sample, verdict: "denied" };
   if (status !== 200) return { ...sample, verdict: "missing" };
 

@@ -4,9 +4,11 @@ import { counted, someOf } from "../../base/names.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import type { Scope } from "./addresses.ts";
 import { type Finding, type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
-import { chooseFiles, type Sample, sampleFile } from "./file-sample.ts";
+import type { Sample } from "./file-sample.ts";
+import { sampleHosts } from "./host-samples.ts";
 import { type HttpResponse, mediaTypeIn, missingAs } from "./http-client.ts";
 import type { SiteManifest } from "./manifest-reader.ts";
+import { findNamedFiles, foreignFix, type NamedFiles } from "./named-files.ts";
 import type { Setup } from "./setup.ts";
 
 export function regenerate({ index }: SiteManifest): string {
@@ -23,43 +25,61 @@ export function warnOf(samples: readonly Sample[], message: string, fix: string)
 }
 
 function pathsOf(samples: readonly Sample[]): string {
-  return someOf(samples.map(({ file }) => file.url.pathname));
+  return someOf(samples.map(({ file, url }) => (url === file.url ? url.pathname : url.href)));
 }
 
-export async function checkStaleness(
-  setup: Setup,
-  manifest: SiteManifest,
-): Promise<Found<readonly Sample[]>> {
-  const files = chooseFiles(setup, manifest);
-  if (files.length === 0) return { ...skipped("The manifest lists no file to compare."), value: [] };
-  const samples = await Promise.all(files.map((file) => sampleFile(setup.visitor, file)));
+export interface SampledFiles {
+  readonly samples: readonly Sample[];
+  readonly named: NamedFiles;
+}
+
+export async function checkStaleness(setup: Setup, manifest: SiteManifest): Promise<Found<SampledFiles>> {
+  const named = await findNamedFiles(setup, manifest);
+  const { samples, emptyMirrors } = await sampleHosts(setup, manifest, named);
+  const value = { samples, named };
+  if (samples.length === 0) return { ...skipped("The manifest lists no file to compare."), value };
   const those = (verdict: Sample["verdict"]) => samples.filter((one) => one.verdict === verdict);
   const [same, denied] = [those("same"), those("denied")];
   if (denied.length === samples.length && setup.options.authHeaders)
     stop(skipped("Access to the files was denied, and the page has authHeaders."));
   const [changed, missing] = [those("changed"), those("missing")];
   const fix = regenerate(manifest);
-  const isMisplaced = missing.length === samples.length && !manifest.index.live;
+  const isMirrored = ({ file, url }: Sample) => url !== file.url;
+  const isMisplaced = missing.length === samples.length && !missing.every(isMirrored) && !manifest.index.live;
+  const missingFix = isMisplaced
+    ? `The manifest's paths are relative to ${manifest.index.folder}. Put it next to the files, or set \`rivulet manifest --base\`.`
+    : fix;
+  const foreign = named.foreign.filter(({ file }) => missing.some((one) => one.file === file));
   const statuses = [...new Set(missing.map(({ response }) => missingAs(response)))];
   const findings = [
     changed.length > 0 && failed(`Other bytes than the manifest lists: ${pathsOf(changed)}.`, fix),
     missing.length > 0 &&
       failed(
         `Listed, but the origin returns ${statuses.join(" or ")}: ${pathsOf(missing)}.`,
-        isMisplaced
-          ? `The manifest's paths are relative to ${manifest.index.folder}. Put it next to the files, or set \`rivulet manifest --base\`.`
-          : fix,
+        foreign.length > 0 ? foreignFix(foreign) : missingFix,
+      ),
+    emptyMirrors.length > 0 &&
+      warning(
+        `None of the sampled files is on the mirror ${someOf(emptyMirrors)}`,
+        "Upload the folder there, or correct --cdn or data-mirrors.",
       ),
     warnOf(
-      denied,
+      denied.filter(isMirrored),
+      "Access denied without cookies, so these stay with the CDN",
+      "To share them, make them public.",
+    ),
+    warnOf(
+      denied.filter((one) => !isMirrored(one)),
       "Access denied, so not compared",
       "Unless they need a login or a signature, make them public.",
     ),
   ];
+  const mirrored = same.filter(isMirrored).length;
+  const where = mirrored > 0 ? ` (${mirrored} on a mirror)` : "";
   const fine = ok(
-    `Compared ${counted(same.length, "file")} by size, and by the hashes of the first and last pieces.`,
+    `Compared ${counted(same.length, "file")}${where} by size, and by the hashes of the first and last pieces.`,
   );
-  return { ...worstOf(findings, fine), value: samples };
+  return { ...worstOf(findings, fine), value };
 }
 
 export function checkRanges(samples: readonly Sample[]): Finding {

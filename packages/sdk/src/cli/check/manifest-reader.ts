@@ -87,7 +87,8 @@ export async function readManifest(
   const index = await loadManifestIndex(asManifestFile(response));
   const { parts } = index;
   const spread = [0, parts.length - 1, parts.length >> 1].map((at) => parts[at]);
-  const chosen = new Set([...wanted.map((url) => index.partFor(url)), ...spread]);
+  const mirrored = index.withSpellings(setup.options.mirrors);
+  const chosen = new Set([...wanted.map((url) => mirrored.partFor(url)), ...spread]);
   const load = async (part: ManifestPart) =>
     loadManifestIndex(asManifestFile(await fetchPart(setup, index, part)), undefined, { index });
   const loaded = [...chosen].filter((part) => part !== undefined).slice(0, MAX_PARTS);

@@ -69,7 +69,7 @@ export async function checkManifest(setup: Setup): Promise<Found<SiteManifest>> 
     elsewhere
       ? warning(
           `The page names ${elsewhere}, but the manifest lists it as ${moved(elsewhere)}`,
-          "Correct `rivulet manifest --base`, or name the second host in data-mirrors.",
+          "Pass the second host to `rivulet prepare --cdn` or name it in data-mirrors, or correct `rivulet manifest --base`.",
         )
       : missing.length > 0 &&
         warning(

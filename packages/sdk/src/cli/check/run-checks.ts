@@ -49,11 +49,13 @@ export function runChecks(plan: CheckPlan): AsyncGenerator<Result> {
     return checkServiceWorker(setup, hasScript ? (await scripts).version : undefined);
   });
   const files = checks.add("staleness", async () => checkStaleness(await tag, await manifest));
-  checks.add("caching", async () => checkCaching(await tag, await manifest, (await optional(files)) ?? []));
-  checks.add("ranges", async () => checkRanges(await files));
+  checks.add("caching", async () =>
+    checkCaching(await tag, await manifest, (await optional(files))?.samples ?? []),
+  );
+  checks.add("ranges", async () => checkRanges((await files).samples));
   checks.add("compression", async () => {
     const overhead = [...((await optional(scripts))?.responses ?? []), (await manifest).response];
-    return checkCompression(await files, overhead, (await page).scope);
+    return checkCompression((await files).samples, overhead, (await page).scope);
   });
 
   const socket = checks.add("websocket", async () => checkWebSocket(await tag));
@@ -83,7 +85,7 @@ export function runChecks(plan: CheckPlan): AsyncGenerator<Result> {
   checks.add("csp", async () => checkCsp(await visited(), await optional(scripts), await optional(worker)));
   checks.add("savings", async () => {
     const findings = await checks.passed();
-    return checkSavings({ findings, setup: await tag, manifest: await manifest, samples: await files });
+    return checkSavings({ findings, setup: await tag, manifest: await manifest, ...(await files) });
   });
   return checks.results();
 }

@@ -5,22 +5,22 @@ import { fixedWaitMs } from "../../client/deadlines.ts";
 import { filesOf } from "../../client/next-page/page-files.ts";
 import { withNamed } from "../../client/next-page/wishes.ts";
 import { APP_SHELL } from "../../content/routes.ts";
-import { parseUrl } from "../../platform/urls.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
 import { MIN_LARGE_BYTES } from "../prepare/large-files.ts";
 import { bypassOf } from "./caching.ts";
 import { type Finding, type Findings, ok, skipped, warning } from "./checklist.ts";
-import type { Sample } from "./file-sample.ts";
+import { isRequestShared, samplesFor } from "./file-delivery.ts";
+import type { SampledFiles } from "./files.ts";
 import { urlsOf, urlsOfPage } from "./manifest.ts";
 import { type ListedFile, readManifest, routesOf, type SiteManifest } from "./manifest-reader.ts";
+import { earlyFiles, foreignFix } from "./named-files.ts";
 import type { Setup } from "./setup.ts";
 import { markedElements } from "./tag.ts";
 
 /** What the other checks saw. */
-interface Seen {
+interface Seen extends SampledFiles {
   readonly setup: Setup;
   readonly manifest: SiteManifest;
-  readonly samples: readonly Sample[];
   readonly findings: Findings;
 }
 
@@ -47,17 +47,28 @@ export async function checkSavings(seen: Seen): Promise<Finding> {
     return warning(`${none} Visitors do not upload.`, "Remove data-upload, or run a seeder.");
   const [first, next] = [firstPage(seen), await nextPage(seen)];
   const estimate = `First page: ${first.text} Next page: ${next.text} Rivulet's scripts cost about ${formatBytes(SCRIPT_BYTES)} once.`;
-  if (first.bytes + next.bytes > SCRIPT_BYTES) return ok(`Estimate for a second visitor. ${estimate}`);
+  const isWorthIt = first.bytes + next.bytes > SCRIPT_BYTES;
+  const message = `${isWorthIt ? "Estimate" : "No net saving was found"} for a second visitor. ${estimate}`;
+  if (seen.named.foreign.length > 0) return foreignWarning(seen, message);
+  if (isWorthIt) return ok(message);
   const unseen =
     "If scripts load large files, name them in data-files or data-prefetch; for a player, pass --playlist. Otherwise this page does not need Rivulet.";
-  const fix = largeFilesFix(seen) ?? next.fix ?? unseen;
-  return warning(`No net saving was found for a second visitor. ${estimate}`, fix);
+  const fix = largeFilesFix(seen) ?? first.fix ?? next.fix ?? unseen;
+  return warning(message, fix);
+}
+
+function foreignWarning({ named: { foreign } }: Seen, estimate: string): Finding {
+  const names = someOf([...new Set(foreign.map(({ url }) => url.origin + url.pathname))]);
+  return warning(
+    `The page names listed files outside data-mirrors, where they are not shared: ${names}. ${estimate}`,
+    foreignFix(foreign),
+  );
 }
 
 /** For listed files that are worth sharing on a first page, and that no tag names. */
 function largeFilesFix(seen: Seen): string | undefined {
   if (seen.findings["service-worker"]?.status !== "ok") return undefined;
-  const named = new Set(earlyFiles(seen));
+  const named = new Set(earlyFiles(seen.setup, seen.manifest));
   const large = seen.manifest.files
     .filter((file) => file.isServed && !file.isPage && file.sizeBytes >= MIN_LARGE_BYTES && !named.has(file))
     .sort((a, b) => b.sizeBytes - a.sizeBytes);
@@ -76,24 +87,24 @@ function firstPage(seen: Seen): Saving {
   // These begin after the Service Worker has started.
   const isClicked = (one: Element) =>
     attributeOf(one, "download") !== undefined || attributeOf(one, "preload") === "none";
-  const archives = filesIn(setup.html.all("a")).filter((file) => /^$|zip$/.test(file?.mediaType ?? ""));
-  const clicked = [...archives, ...filesIn(setup.html.elements.filter(isClicked))];
+  // A download from another origin does not reach the Service Worker.
+  const isOwn = (one: Element) => urlsOf(setup, [one]).every((url) => url.startsWith(`${setup.url.origin}/`));
+  const reachable = setup.html.elements.filter((one) => one.tagName !== "a" || isOwn(one));
+  const archives = filesIn(reachable.filter(({ tagName }) => tagName === "a")).filter((file) =>
+    /^$|zip$/.test(file?.mediaType ?? ""),
+  );
+  const clicked = [...archives, ...filesIn(reachable.filter(isClicked))];
   const optedIn = filesIn(markedElements(setup));
   const large = clicked.filter((file) => file && (file.sizeBytes >= MIB || optedIn.includes(file)));
-  const handled = [...large, ...earlyFiles(seen)].filter((file) => isHandled(seen, file));
+  const handled = [...large, ...earlyFiles(setup, manifest)].filter((file) => isHandled(seen, file));
   const bytes = savedBytes(seen, [...filesIn(marked), ...handled]);
   if (bytes > 0) return upTo(bytes, "its large files, downloads and data-rivulet files");
+  if (earlyFiles(setup, manifest).length > 0)
+    return nothing(
+      "Its large files cannot be shared as they are served.",
+      "Serve them without a redirect, cookies or Cache-Control: private.",
+    );
   return nothing(waits ? "No listed file has data-rivulet." : "Its files do not wait for peers to connect.");
-}
-
-/** Those that the tag of `rivulet-early.js` names. */
-function earlyFiles({ setup, manifest }: Seen): (ListedFile | undefined)[] {
-  const tag = setup.html.all("script").find((one) => /rivulet-early/.test(attributeOf(one, "src") ?? ""));
-  const names = (tag && attributeOf(tag, "data-files")?.match(/\S+/g)) ?? [];
-  const urls = names.flatMap((name) => parseUrl(name, setup.base)?.href ?? []);
-  const isInFolder = ({ url }: ListedFile) =>
-    urls.some((one) => one.endsWith("/") && url.href.startsWith(one));
-  return [...manifest.find(urls), ...manifest.files.filter(isInFolder)];
 }
 
 async function nextPage(seen: Seen): Promise<Saving> {
@@ -103,6 +114,8 @@ async function nextPage(seen: Seen): Promise<Saving> {
   if (worker?.status !== "ok") return nothing(worker?.message ?? "", worker?.fix ?? "Set data-worker.");
   if (prefetchBytes === 0 || store === "memory")
     return nothing("The tag turns prefetching off.", "Remove data-prefetch-bytes and data-store.");
+  if (seen.named.foreign.some(({ isElement }) => isElement))
+    return nothing("Pages load their files from another host.");
   const { own, pages } = await pagesAhead(seen);
   // Their files may be in other parts than those that were loaded.
   const wanted = pages.flatMap(({ urls }) => urls);
@@ -120,7 +133,8 @@ async function nextPage(seen: Seen): Promise<Saving> {
   if (estimates.some(({ added }) => added.length > 0))
     return nothing(
       "The Service Worker bypasses its files.",
-      findings.caching?.fix ?? "Serve them as listed, from the page's own origin.",
+      findings.caching?.fix ??
+        'Serve them as listed. On a CDN, images, style sheets and classic scripts need crossorigin="anonymous".',
     );
   if (manifest.index.routes === undefined)
     return nothing("The manifest has no routes.", "List your HTML files in it, or set data-prefetch.");
@@ -155,19 +169,10 @@ function isPrefetched(link: Element): boolean {
   return true;
 }
 
-/** A file outside the sample is assumed to be served like one of its type. */
-function sampleFor({ samples }: Seen, { url, mediaType }: ListedFile): Sample | undefined {
-  return (
-    samples.find(({ file }) => file.url.href === url.href) ??
-    samples.find(({ file }) => file.mediaType === mediaType)
-  );
-}
-
 /** By the Service Worker. */
 function isHandled(seen: Seen, file: ListedFile | undefined): boolean {
-  if (seen.findings["service-worker"]?.status !== "ok") return false;
-  const sample = file && sampleFor(seen, file);
-  return file?.url.origin === seen.setup.url.origin && !(sample && bypassOf(sample, seen.manifest));
+  if (!file || seen.findings["service-worker"]?.status !== "ok") return false;
+  return isRequestShared(seen, file) && !samplesFor(seen, file).some((one) => bypassOf(one, seen.manifest));
 }
 
 /** What the origin would send for the whole files that fit the budget. */
@@ -175,9 +180,10 @@ function savedBytes(seen: Seen, files: readonly (ListedFile | undefined)[], budg
   let [saved, spent] = [0, 0];
   for (const file of new Set(files)) {
     if (!file?.isServed || file.isPage || spent + file.sizeBytes > budgetBytes) continue;
-    const { verdict = "same", sentShare = 1 } = sampleFor(seen, file) ?? {};
+    const samples = samplesFor(seen, file);
     spent += file.sizeBytes;
-    if (verdict === "same") saved += Math.ceil(file.sizeBytes * sentShare);
+    if (samples.every(({ verdict }) => verdict === "same"))
+      saved += Math.ceil(file.sizeBytes * Math.min(1, ...samples.map(({ sentShare }) => sentShare)));
   }
   return saved;
 }
