@@ -37,11 +37,13 @@ const FIRST_VISIT = `
     inRanges((range) => xhr("xhr-ranges.bin", { range })),
   ]);`;
 const ELEMENTS = `<audio src="/assets/short.wav" preload="auto"></audio><iframe src="/frame.html"></iframe>`;
-const SEEDED = [...PLAIN.slice(0, 6).map((name) => `${name}.bin`), ...SCRIPTS, "short.wav"];
+const LOADED = [...PLAIN.slice(0, 6).map((name) => `${name}.bin`), ...SCRIPTS, "short.wav"];
 
 for (const browserName of ["Chromium", "Firefox"])
   describe(`what ${browserName} loads itself`, () => {
     const hasExtras = browserName === "Chromium";
+    // Chromium caches a player's response as ranges, which cannot be read without risking a request.
+    const seeded = LOADED.filter((name) => name !== "short.wav" || browserName === "Firefox");
     let stage: Stage;
     let firefox: Firefox | undefined;
     let first: Viewer;
@@ -73,17 +75,17 @@ for (const browserName of ["Chromium", "Firefox"])
     });
 
     it("is seeded on a first visit, without another request or a line on the console", async () => {
-      await waitUntilStored(stage, first.page, SEEDED);
-      const repeated = SEEDED.filter((name) => requests(name) > 1);
+      await waitUntilStored(stage, first.page, seeded);
+      const repeated = LOADED.filter((name) => requests(name) > 1);
       assert.deepEqual(repeated, ["twice.bin", "ranges.bin", "xhr-ranges.bin"]);
       assert.deepEqual(repeated.map(requests), [2, 2, 2]);
       assert.deepEqual(first.console, []);
     });
 
     it("counts once, by its size on the wire", async () => {
-      await waitUntilCounted(stage, first.page, SEEDED);
+      await waitUntilCounted(stage, first.page, LOADED);
       const { originBytes, originDecodedBytes } = await stats(first);
-      const sizes = SEEDED.map((name) => stage.origin.files.get(`/assets/${name}`)?.byteLength ?? 0);
+      const sizes = LOADED.map((name) => stage.origin.files.get(`/assets/${name}`)?.byteLength ?? 0);
       assert.equal(
         originDecodedBytes,
         sizes.reduce((sum, bytes) => sum + bytes),
@@ -102,9 +104,9 @@ for (const browserName of ["Chromium", "Firefox"])
     it("reaches the next visitor, whose second fetch of a file counts as stored", async () => {
       const next = await stage.open("/bench.html");
       await waitForStats(next, ({ peers }) => peers.length > 0);
-      assertRight(stage, await fetchAll(next, SEEDED));
+      assertRight(stage, await fetchAll(next, seeded));
       const once = await stats(next);
-      assertRight(stage, await fetchAll(next, SEEDED));
+      assertRight(stage, await fetchAll(next, seeded));
       const twice = await stats(next);
       assert.deepEqual(
         [twice.originBytes, twice.peerBytes, twice.storeBytes],

@@ -51,6 +51,7 @@ export interface PlayerLoad {
   readonly url: string;
   /** What it has buffered or played, as fractions of its duration. */
   readonly spans: readonly (readonly [start: number, end: number])[];
+  /** Only leaders of earlier releases read this and the next. */
   readonly isPaused: boolean;
   /** The origin supports range requests. */
   readonly isSeekable: boolean;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import { readRange } from "#sdk/client/responses/response.ts";
 import { type CachedPart, readCache } from "#sdk/site/seeding/cache-reader.ts";
 import { readThrough, sendParts, sendWhole } from "#sdk/site/seeding/remote-cache.ts";
 import { useVirtualTime } from "#test/support/client/virtual-time.ts";
@@ -15,47 +14,11 @@ async function all(parts: AsyncIterable<CachedPart>): Promise<CachedPart[]> {
   return read;
 }
 
-/** Chromium's cache, with the first `cachedBytes` of a file. Returns how many bytes each request took from the origin. */
-function sparseCache(t: TestContext, cachedBytes: number): number[] {
-  const misses: number[] = [];
-  let observer: ((list: object) => void) | undefined;
-  const { PerformanceObserver } = globalThis;
-  t.after(() => Object.assign(globalThis, { PerformanceObserver }));
-  class Observer {
-    constructor(onEntries: typeof observer) {
-      observer = onEntries;
-    }
-    observe(): void {}
-    disconnect(): void {}
-  }
-  Object.assign(globalThis, { PerformanceObserver: Observer });
-  t.mock.method(globalThis, "fetch", async (name: string, init: RequestInit) => {
-    const range = readRange(new Headers(init.headers).get("range") ?? "", 10 * MIB);
-    assert.ok(typeof range === "object");
-    const bytes = range.end - range.start;
-    if (range.end > cachedBytes) misses.push(bytes);
-    const timing = {
-      name,
-      startTime: performance.now(),
-      transferSize: range.end > cachedBytes ? 300 + bytes : 0,
-    };
-    observer?.({ getEntries: () => [timing] });
-    return new Response(new Uint8Array(bytes), { status: 206 });
-  });
-  return misses;
-}
-
-for (const [cachedMib, readMib, cost] of [
-  [0, 0, [1]],
-  [2.5, 2, [1]],
-  [4, 4, []],
-] as const)
-  test(`reading 4 MiB of which ${cachedMib} are cached costs the origin at most one byte`, async (t) => {
-    useVirtualTime(t);
-    const misses = sparseCache(t, cachedMib * MIB);
-    const parts = await all(readCache({ url, range: { start: 0, end: 4 * MIB } }));
-    assert.deepEqual([parts.filter(({ type }) => type === "bytes").length, misses], [readMib, cost]);
-  });
+test("the range that a page of an earlier release wants is a miss, without a request", async (t) => {
+  const fetch = t.mock.method(globalThis, "fetch", async () => new Response("abc"));
+  assert.deepEqual(await all(readCache({ url, range: { start: 0, end: MIB } })), []);
+  assert.equal(fetch.mock.callCount(), 0);
+});
 
 for (const [headers, isPrivate] of [
   [{ "cache-control": "private, max-age=60" }, true],

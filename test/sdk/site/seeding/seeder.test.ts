@@ -23,8 +23,8 @@ function response(timing: Partial<Timing> = {}): Load {
 }
 const MEDIA = response({ initiatorType: "audio", responseStatus: 206 });
 
-function player(spans: readonly (readonly [number, number])[], isPaused = false): Load {
-  return { kind: "player", url: FILE, spans, isPaused, isSeekable: true };
+function player(spans: readonly (readonly [number, number])[]): Load {
+  return { kind: "player", url: FILE, spans, isPaused: true, isSeekable: true };
 }
 
 /** `cached`: what the HTTP cache has. All files have `SIZE` bytes. */
@@ -69,10 +69,9 @@ function stage(
         const head = cached[query.url];
         if (!head) return;
         yield { type: "head", isPrivate: false, date: SINCE, ageMs: 0, ...head };
-        const { start = 0, end = SIZE } = query.range ?? {};
-        for (let offset = start; offset < end; offset += CHUNK)
-          yield { type: "bytes", offset, bytes: new Uint8Array(Math.min(CHUNK, end - offset)) };
-        if (!query.range) yield { type: "end", encodedBytes: head.encodedBytes ?? SIZE };
+        for (let offset = 0; offset < SIZE; offset += CHUNK)
+          yield { type: "bytes", offset, bytes: new Uint8Array(CHUNK) };
+        yield { type: "end", encodedBytes: head.encodedBytes ?? SIZE };
       },
     },
   });
@@ -253,34 +252,13 @@ test("a player's open response counts by its buffer, and not again when it ends"
   assert.equal(counted.wire, SIZE);
 });
 
-test("in Chromium a partly played file is read only after a long pause, short of its buffer's end", async (t) => {
-  const { report, wait, reads } = stage(t);
-  await report(player([[0, 0.5]], true));
-  await wait(10);
-  await report(player([[0, 0.5]]));
-  await wait(30);
-  assert.equal(reads.length, 0);
-  await report(player([[0, 0.5]], true));
-  await wait(20);
-  assert.deepEqual(reads, [{ url: FILE, range: { start: 0, end: 480_000 } }]);
-});
-
-test("a miss of a range, which costs a request, is not repeated", async (t) => {
-  const { report, wait, reads } = stage(t, {});
-  await report(MEDIA, player([[0, 1]], true));
-  await wait(30);
-  assert.equal(reads.length, 1);
-});
-
-test("other browsers are never asked for a range", async (t) => {
-  const { report, wait, reads } = stage(t, {}, { hasRanges: false });
-  await report(player([[0, 1]], true), MEDIA);
-  await wait(30);
-  assert.deepEqual(
-    reads.map(({ range }) => range),
-    [undefined],
-  );
-});
+for (const hasRanges of [true, false])
+  test(`a player's file is ${hasRanges ? "not looked up in a cache that keeps ranges" : "imported from a cache that keeps it whole"}`, async (t) => {
+    const { report, wait, reads, stored } = stage(t, undefined, { hasRanges });
+    await report(player([[0, 1]]), MEDIA);
+    await wait(30);
+    assert.deepEqual([reads.length, stored()], hasRanges ? [0, 0] : [1, SIZE]);
+  });
 
 test("after it is closed nothing is read or counted", async (t) => {
   const { seeder, report, wait, reads, counted } = stage(t);

@@ -13,7 +13,7 @@ import { fetchNetwork } from "../service-worker/network.ts";
 export interface CacheQuery {
   readonly url: string;
   readonly accept?: string | null | undefined;
-  /** Bytes [start, end) that a player has loaded. For Chromium only: other browsers would download them again. */
+  /** Only pages of earlier releases set it. It is always a miss: a range cannot be read without risking a request. */
   readonly range?: { readonly start: number; readonly end: number } | undefined;
 }
 
@@ -33,13 +33,13 @@ export type CachedPart =
 
 /** Only the last `bytes` of a read has fewer. */
 export const PART_BYTES = MIB / 4;
-const RANGE_BYTES = 1 * MIB;
 const TIMING_TIMEOUT_MS = 2 * second;
 
 /** `isPersonal`: the file was requested with a header such as Authorization. */
 export async function* readCache(query: CacheQuery, isPersonal = false): AsyncGenerator<CachedPart> {
+  if (query.range) return;
   try {
-    yield* query.range ? readRange(query.url, query.range, isPersonal) : readWhole(query, isPersonal);
+    yield* readWhole(query, isPersonal);
   } catch {
     // A miss looks like a network error.
   }
@@ -48,7 +48,7 @@ export async function* readCache(query: CacheQuery, isPersonal = false): AsyncGe
 async function* readWhole({ url, accept }: CacheQuery, isPersonal: boolean): AsyncGenerator<CachedPart> {
   const read = new CacheRead(url);
   try {
-    const response = await read.fetch("only-if-cached", accept ? { accept } : {});
+    const response = await read.fetch(accept ? { accept } : {});
     const { status, headers } = response;
     // Firefox returns a player's response as it was stored.
     if (status !== 200 && status !== 206) return;
@@ -68,39 +68,6 @@ async function* readWhole({ url, accept }: CacheQuery, isPersonal: boolean): Asy
       ? Number(headers.get("content-length")) || (await read.timing())?.encodedBodySize
       : undefined;
     yield { type: "end", encodedBytes: encodedBytes || end - start };
-  } finally {
-    read.close();
-  }
-}
-
-/**
- * Chromium's `only-if-cached` never finds a 206, and `force-cache` goes to the origin on a miss. So single bytes are read
- * first, and reading stops at the first that came from the network: a miss costs the origin one byte.
- */
-async function* readRange(
-  url: string,
-  { start, end }: NonNullable<CacheQuery["range"]>,
-  isPersonal: boolean,
-): AsyncGenerator<CachedPart> {
-  const first = await cachedRange(url, start, start + 1);
-  if (!first) return;
-  yield headOf(first.headers, isPersonal);
-  for (let offset = start; offset < end; offset += RANGE_BYTES) {
-    const to = Math.min(end, offset + RANGE_BYTES);
-    const part = (await cachedRange(url, to - 1, to)) && (await cachedRange(url, offset, to));
-    if (!part) return;
-    yield { type: "bytes", offset, bytes: part.bytes };
-  }
-}
-
-/** Undefined unless all of it came from the cache. */
-async function cachedRange(url: string, start: number, end: number) {
-  const read = new CacheRead(url);
-  try {
-    const response = await read.fetch("force-cache", { range: `bytes=${start}-${end - 1}` });
-    if (response.status !== 206) return undefined;
-    const bytes = new Uint8Array(await response.arrayBuffer());
-    return (await read.timing())?.transferSize === 0 ? { bytes, headers: response.headers } : undefined;
   } finally {
     read.close();
   }
@@ -130,8 +97,13 @@ class CacheRead {
     });
   }
 
-  fetch(cache: RequestCache, headers: Record<string, string>): Promise<Response> {
-    return fetchNetwork(this.#url, { cache, headers, mode: "same-origin", signal: this.#abort.signal });
+  fetch(headers: Record<string, string>): Promise<Response> {
+    return fetchNetwork(this.#url, {
+      cache: "only-if-cached",
+      headers,
+      mode: "same-origin",
+      signal: this.#abort.signal,
+    });
   }
 
   /** Once the body has been read. */

@@ -1,4 +1,4 @@
-import { KIB, MIB } from "../../base/bytes.ts";
+import { KIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
 import { decodedUrl, storedUrl } from "../../content/decoded-files.ts";
@@ -40,11 +40,6 @@ const SEARCHED = [200, 50, 25, 10, 10, 5, 5];
 const MIN_SEARCHED_BYTES = 16 * KIB;
 /** A response's own report, which is exact, has arrived by then. */
 const ESTIMATE_AFTER_MS = second;
-/** Chromium bypasses its cache while a player's request is open, and closes that 15 s after a pause. */
-const PAUSED_MS = 20 * second;
-/** A position in time gives a position in the file only roughly. */
-const MARGIN = 0.02;
-const MIN_RANGE_BYTES = MIB / 4;
 
 /** Counts the listed files that the browser loaded itself, and imports them from the HTTP cache so that the engine seeds them. */
 export class Seeder {
@@ -167,9 +162,8 @@ export class Seeder {
     const isWhole =
       decodedBytes === file.sizeBytes || (decodedBytes === 0 && status === 200 && cache.isSilent);
     if (!isWhole || (status !== 200 && status !== 206)) return;
-    if (status === 206 && cache.hasRanges) {
-      if (destination === "media") this.#enqueue(() => this.#readRanges(file, [[0, file.sizeBytes]]));
-    } else if (!isStored || (wireBytes > 0 && cache.isSilent))
+    if (status === 206 && cache.hasRanges) return;
+    if (!isStored || (wireBytes > 0 && cache.isSilent))
       this.#enqueue(async () => {
         if ((await this.#lookUp(file, "response")) !== false || wireBytes === 0) return;
         file.isDone = true;
@@ -178,25 +172,13 @@ export class Seeder {
       });
   }
 
-  #onPlayer(file: ListedLoad, { spans, isPaused, isSeekable }: PlayerLoad): void {
-    const { engine, cache } = this.#parts;
+  #onPlayer(file: ListedLoad, { spans }: PlayerLoad): void {
     const { url, sizeBytes, buffered } = file;
-    if (engine.has(file.listedUrl)) return;
+    if (this.#parts.engine.has(file.listedUrl)) return;
     const byteAt = (fraction: number) => Math.round(Math.min(1, Math.max(0, fraction)) * sizeBytes);
     for (const [start, end] of spans) buffered.add(byteAt(start), byteAt(end));
     if (!this.#timers.has(`count ${url}`))
       this.#after(`count ${url}`, ESTIMATE_AFTER_MS, () => file.loadedAtLeast(buffered.size));
-    clearTimeout(this.#timers.get(`read ${url}`));
-    // A player that has reached the end of the file has no open request.
-    const hasEnded = buffered.all.at(-1)?.[1] === sizeBytes;
-    if (!cache.hasRanges || !isSeekable || !(isPaused || hasEnded)) return;
-    this.#after(`read ${url}`, hasEnded ? ESTIMATE_AFTER_MS : PAUSED_MS, () => {
-      const margin = Math.round(MARGIN * sizeBytes);
-      const ranges = buffered.all
-        .map(([start, end]) => [start && start + margin, end < sizeBytes ? end - margin : end] as const)
-        .filter(([start, end]) => end - start >= MIN_RANGE_BYTES);
-      this.#enqueue(() => this.#readRanges(file, ranges));
-    });
   }
 
   #mayRead({ url, isDone }: ListedLoad): boolean {
@@ -240,22 +222,6 @@ export class Seeder {
   #isRecent({ date, ageMs }: Extract<CachedPart, { type: "head" }>): boolean {
     const since = this.#parts.since - second;
     return date >= since || (date + ageMs >= since && date + ageMs <= Date.now() + second);
-  }
-
-  async #readRanges(file: ListedLoad, ranges: readonly (readonly [number, number])[]): Promise<void> {
-    const { engine, cache } = this.#parts;
-    for (const [start, end] of ranges) {
-      if (!this.#mayRead(file) || file.isPersonal || engine.has(file.listedUrl)) return;
-      let position = start;
-      for await (const part of cache.read({ url: file.url, range: { start, end } })) {
-        if (part.type === "head" && part.isPrivate) break;
-        if (part.type !== "bytes") continue;
-        if (!(await this.#adopt(file, part))) break;
-        position = part.offset + part.bytes.byteLength;
-      }
-      // A miss has cost a request, and is not risked again.
-      file.isDone = position < end || end - start === file.sizeBytes;
-    }
   }
 
   /** False when no more is to be read. */
