@@ -3,13 +3,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { reportLargeLoad, watchLargeLoads } from "#sdk/page/large-loads.ts";
 
-test("each listener gets the latest earlier reports of large loads, and all later ones", () => {
+test("each listener gets the latest earlier reports of large loads, and later ones until it stops", () => {
   const early: [string, boolean][] = [];
   const late: [string, boolean][] = [];
   watchLargeLoads((...report) => early.push(report));
   for (let file = 0; file < 20; file++) reportLargeLoad(`/${file}`, file === 19);
-  watchLargeLoads((...report) => late.push(report));
+  const stop = watchLargeLoads((...report) => late.push(report));
   reportLargeLoad("/last", true);
   assert.equal(early.length, 21);
-  assert.deepEqual(late, early.slice(4));
+  stop();
+  reportLargeLoad("/unseen", false);
+  assert.deepEqual(late, early.slice(4, 21));
 });

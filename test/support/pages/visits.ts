@@ -2,21 +2,21 @@ const scripts = (...names: string[]) => ["rivulet.js", ...names.map((name) => `r
 
 /** The scripts that each kind of visit downloads, and their budget in gzipped bytes. */
 export const VISITS = {
-  "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 29_400 },
+  "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 30_300 },
   "a viewer who is alone for a long video": {
     scripts: scripts("hls", "waiting-reports", "spill"),
-    budget: 33_800,
+    budget: 34_700,
   },
-  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 35_400 },
+  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 36_300 },
   "a viewer who is told why nothing is saved": {
     scripts: scripts("hls", "waiting-reports", "diagnosis", "advice"),
-    budget: 41_700,
+    budget: 42_600,
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
     budget: 186_000,
   },
-  "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 22_400 },
+  "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 23_300 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
     budget: 201_300,

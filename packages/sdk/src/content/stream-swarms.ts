@@ -5,7 +5,7 @@ type Hash = (bytes: Uint8Array) => Promise<Uint8Array>;
 
 /** The id of the swarm in which the viewers of a title or a track meet. `name`: a canonical URL. */
 export function streamSwarmId(name: string, hasher: Hash): Promise<ContentId> {
-  return idOf(new TextEncoder().encode(`rivulet stream swarm ${name}`), hasher);
+  return namedSwarmId(`rivulet stream swarm ${name}`, hasher);
 }
 
 /** The id of a manifest's content. A live manifest changes with each segment, so its stream names it, and not its bytes. */
@@ -14,7 +14,11 @@ export function manifestSwarmId(
   live: { readonly stream: string } | undefined,
   hasher: Hash,
 ): Promise<ContentId> {
-  return idOf(live ? new TextEncoder().encode(`rivulet live stream ${live.stream}`) : bytes, hasher);
+  return live ? namedSwarmId(`rivulet live stream ${live.stream}`, hasher) : idOf(bytes, hasher);
+}
+
+export function namedSwarmId(name: string, hasher: Hash): Promise<ContentId> {
+  return idOf(new TextEncoder().encode(name), hasher);
 }
 
 async function idOf(bytes: Uint8Array, hasher: Hash): Promise<ContentId> {

@@ -11,7 +11,7 @@ const MAX_REPORTS = 16;
 
 /** The latest, oldest first. */
 const reports = (): Parameters<Listener>[] => pageShared("large-loads", []);
-const listeners = (): Listener[] => pageShared("large-load-listeners", []);
+const listeners = (): Set<Listener> => pageShared("large-load-listeners", new Set());
 
 /** A large download or a player has begun. `needsEngine`: the file is too large for memory, so only an engine can keep it. */
 export function reportLargeLoad(url: string, needsEngine: boolean): void {
@@ -19,8 +19,9 @@ export function reportLargeLoad(url: string, needsEngine: boolean): void {
   for (const listener of listeners()) listener(url, needsEngine);
 }
 
-/** Replays the latest reports first. */
-export function watchLargeLoads(listener: Listener): void {
+/** Replays the latest reports first. Returns a function that stops it. */
+export function watchLargeLoads(listener: Listener): () => void {
   for (const report of reports()) listener(...report);
-  listeners().push(listener);
+  listeners().add(listener);
+  return () => listeners().delete(listener);
 }

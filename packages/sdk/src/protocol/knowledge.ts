@@ -39,9 +39,13 @@ export function fileLocator({ root }: FileIdentity): number {
   return locator;
 }
 
-/** The host keeps apart the visitors of unrelated sites that serve the same library. */
-export function fileSwarmId(hash: SyncHasher, host: string, file: FileIdentity): ContentId {
-  return toHex(digest(hash, `rivulet file swarm ${host} ${fileKey(file)}`)) as ContentId;
+export function fileSwarmId(hash: SyncHasher, host: string, { root, sizeBytes }: FileIdentity): ContentId {
+  return toHex(digest(hash, fileSwarmName(host, toHex(root), sizeBytes))) as ContentId;
+}
+
+/** What a file swarm's id is the hash of. The host keeps apart the visitors of unrelated sites that serve the same library. */
+export function fileSwarmName(host: string, hexRoot: string, sizeBytes: number): string {
+  return `rivulet file swarm ${host} ${hexRoot} ${sizeBytes}`;
 }
 
 function fileKey({ root, sizeBytes }: FileIdentity): string {

@@ -1,6 +1,7 @@
+import { MIB } from "../../base/bytes.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { LAZY_START_MS, liveWindowMs } from "../../client/deadlines.ts";
-import { loadOutline, type Outline } from "../../client/manifest/outline.ts";
+import { loadOutline, type Outline, type OutlinedFile } from "../../client/manifest/outline.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { pageNotes } from "../../client/page-notes.ts";
@@ -15,12 +16,16 @@ import type { Playback, RivuletRequestInit } from "../../client/segments/playbac
 import { TrackNames } from "../../client/segments/tracks.ts";
 import { UnlistedCount } from "../../client/segments/unlisted.ts";
 import { findOrigin } from "../../content/origin-patterns.ts";
-import { streamSwarmId } from "../../content/stream-swarms.ts";
+import { namedSwarmId, streamSwarmId } from "../../content/stream-swarms.ts";
 import { sha256 } from "../../platform/crypto.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { resultWithin } from "../../platform/timers.ts";
+import { fileSwarmName } from "../../protocol/knowledge.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import type { Obstacle } from "../obstacle.ts";
+
+/** A smaller file has arrived before two engines have started for it. */
+const LARGE_FILE_BYTES = 4 * MIB;
 
 /**
  * Joins a swarm. `forMs`: it is a live stream's, in which the page has something to offer for this long. `playlist`: it is that
@@ -56,6 +61,7 @@ export class PageSwarms {
   readonly #tracks = new TrackNames();
   readonly #unlisted = new UnlistedCount();
   readonly #manifests = new Map<string, Promise<Loaded | undefined>>();
+  #own: Outline | undefined;
   #offered: ManifestServiceInfo | undefined;
   #retryMs = LAZY_START_MS / 2;
 
@@ -67,8 +73,29 @@ export class PageSwarms {
   /** Joins the swarm of the option `manifest`. Undefined if that does not load. */
   async loadOwn(): Promise<ContentId | undefined> {
     const own = await this.#load(this.#options.manifest ?? "");
-    if (own) this.lists = own.lists;
-    return own?.outline.content;
+    if (!own) return undefined;
+    this.lists = own.lists;
+    this.#own = own.outline;
+    return own.outline.content;
+  }
+
+  /** The file of the page's own manifest that an engine would serve for a URL. A live manifest has only segments. */
+  async servedFile(url: string): Promise<OutlinedFile | undefined> {
+    const file = this.#own?.isLive ? undefined : await this.#own?.fileOf(url);
+    return file && servedResources(this.#options)(file.listedUrl, file.sizeBytes) ? file : undefined;
+  }
+
+  /**
+   * The swarm of a large file, in which visitors with other versions of the manifest meet. `seenBytes`: its size by Resource
+   * Timing, which is 0 for another origin.
+   */
+  async fileSwarmOf(url: string, seenBytes = LARGE_FILE_BYTES): Promise<ContentId | undefined> {
+    // Finding out would cost a part of the manifest for each small file.
+    if (this.#options.fileSwarms === false || (this.#own?.isSplit && seenBytes < LARGE_FILE_BYTES))
+      return undefined;
+    const file = await this.servedFile(url);
+    if (!file || file.sizeBytes < LARGE_FILE_BYTES) return undefined;
+    return namedSwarmId(fileSwarmName(new URL(file.listedUrl).host, file.root, file.sizeBytes), sha256);
   }
 
   /** Joins the swarms of a player's segment. Resolves with what the site's owner should know, if anything. */

@@ -25,6 +25,8 @@ import type { Obstacle } from "../obstacle.ts";
 const OPEN: typeof WebSocket.OPEN = 1;
 const WANTED_PEERS = 16;
 const MAX_SWARMS = 24;
+/** As many as an engine has for the files that it uses. */
+const MAX_FILE_SWARMS = 4;
 const MAX_QUEUED = 256;
 /** Repeated announces show a dead socket, and find peers for a page that the server lists to nobody. */
 const ANNOUNCE_EVERY_MS = minute;
@@ -36,7 +38,7 @@ const REFUSED_RECONNECT_MS = 2 * minute;
 
 /** What a waiting page tells its visit. */
 export interface WaitingEvents {
-  /** There is a peer, or another tab has an engine. */
+  /** There is a peer, another tab has an engine, or only an engine can keep a file. */
   wake(): void;
   explain(obstacle: Obstacle): void;
 }
@@ -67,6 +69,9 @@ export class Presence extends Emitter<PresenceEvents> {
   readonly #expiries: Record<ContentId, ReturnType<typeof setTimeout>> = {};
   /** The title that each swarm was last joined for. */
   readonly #playlists: Record<ContentId, string | undefined> = {};
+  /** Also those that were left, since a refusal may arrive after that. */
+  readonly #fileSwarms = new Set<ContentId>();
+  #refusesFiles = false;
   #socket: WebSocket | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #reconnectMs = MIN_RECONNECT_MS;
@@ -141,6 +146,15 @@ export class Presence extends Emitter<PresenceEvents> {
     if (forMs) this.#expiries[swarm] = setTimeout(() => this.#leave(swarm), forMs);
   }
 
+  /** As `join`, for a file swarm. Those have a limit of their own. */
+  joinFile(swarm: ContentId): void {
+    if (this.#refusesFiles) return;
+    this.#fileSwarms.add(swarm);
+    this.join(swarm);
+    const joined = [...this.swarms.keys()].filter((one) => this.#fileSwarms.has(one));
+    for (const content of joined.slice(0, -MAX_FILE_SWARMS)) this.#leave(content);
+  }
+
   leaveTitle(playlist: string): void {
     for (const swarm of this.swarms.keys()) if (this.#playlists[swarm] === playlist) this.#leave(swarm);
   }
@@ -167,7 +181,14 @@ export class Presence extends Emitter<PresenceEvents> {
     const want = this.#connects ? WANTED_PEERS : 0;
     // The server lists a peer without free slots to nobody.
     if (want > 0 || this.group === "dry-run")
-      this.send({ type: "announce", content, want, complete: false, ...(!this.seeds && { free: 0 }) });
+      this.send({
+        type: "announce",
+        content,
+        want,
+        complete: false,
+        ...(!this.seeds && { free: 0 }),
+        ...(this.#fileSwarms.has(content) && { file: true }),
+      });
     else if (this.swarms.get(content)) this.send({ type: "leave", content });
   }
 
@@ -182,6 +203,7 @@ export class Presence extends Emitter<PresenceEvents> {
     this.#isAlive = true;
     if (type === "welcome") {
       this.welcome = message;
+      this.#refusesFiles = false;
       this.#reconnectMs = MIN_RECONNECT_MS;
     }
     if (type === "welcome" || type === "policy") {
@@ -196,6 +218,13 @@ export class Presence extends Emitter<PresenceEvents> {
   }
 
   #onError(message: ErrorMessage): void {
+    const content = message.about?.content;
+    // A page can do without file swarms, which a token's `contents` and the server's limits refuse first.
+    if (content && this.#fileSwarms.has(content)) {
+      this.#refusesFiles = true;
+      this.swarms.delete(content);
+      return this.emit("change", undefined);
+    }
     // The next connection requests a fresh token.
     if (this.welcome && message.code === "token-expired") return;
     if (!this.welcome && FINAL_ERRORS.has(message.code)) this.#reconnectMs = REFUSED_RECONNECT_MS;

@@ -1,8 +1,9 @@
 import { attempt } from "../../base/attempt.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
-import { observeTimings } from "../../platform/loads.ts";
+import { observeTimings, type Timing } from "../../platform/loads.ts";
 import { within } from "../../platform/timers.ts";
+import { watchLargeLoads } from "../large-loads.ts";
 import { tabsName, watchPageAway } from "../tabs/site-tabs.ts";
 import { PageSwarms } from "./page-swarms.ts";
 import { heldLocks, Presence, type WaitingEvents } from "./presence.ts";
@@ -52,9 +53,8 @@ export class WaitingPage {
       if (!manifest) return;
       const content = await this.swarms.loadOwn();
       if (!content) return events.explain({ is: "no-manifest", manifest });
-      this.#stopped.signal.onabort = observeTimings(({ name }) => this.swarms.lists(name), {
-        buffered: true,
-      });
+      if (this.isStopped) return;
+      this.#stopped.signal.onabort = this.#watchLoads();
       site?.serviceWorker?.postMessage({ rivulet: "waiting", manifest, content } satisfies WaitingMessage);
     };
     this.#joined = start().catch(events.wake);
@@ -96,6 +96,39 @@ export class WaitingPage {
   stop(): void {
     this.#stopped.abort();
     this.#leave();
+  }
+
+  /** Returns a function that stops it. */
+  #watchLoads(): () => void {
+    const { swarms } = this;
+    const onTiming = ({ name, decodedBodySize = 0 }: Timing) => {
+      // A player would change file swarms with every segment.
+      if (swarms.lists(name) && !swarms.title) void this.#joinFile(name, decodedBodySize);
+    };
+    const unobserve = observeTimings(onTiming, { buffered: true });
+    const unwatch = watchLargeLoads((url, needsEngine) => {
+      if (!swarms.lists(url)) return;
+      void this.#joinFile(url);
+      if (needsEngine) void this.#wakeToKeep(url);
+    });
+    return () => {
+      unobserve();
+      unwatch();
+    };
+  }
+
+  async #joinFile(url: string, seenBytes?: number): Promise<void> {
+    const swarm = await this.swarms.fileSwarmOf(url, seenBytes);
+    // The swarms of a stopped page are the engine's, and `takeOver` would leave this one.
+    if (swarm && !this.isStopped) this.presence.joinFile(swarm);
+  }
+
+  /** Storing a file is worth an engine only if a peer could get it. The server's policy comes with its welcome. */
+  async #wakeToKeep(url: string): Promise<void> {
+    const { presence } = this;
+    const file = await this.swarms.servedFile(url);
+    await this.#until(() => presence.welcome);
+    if (file && presence.seeds) this.#events.wake();
   }
 
   async #until(holds: () => unknown): Promise<void> {

@@ -1,0 +1,154 @@
+import "../../../support/own-process.ts";
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { type TestContext, test } from "node:test";
+import { MIB, toBase64Url } from "#sdk/base/bytes.ts";
+import type { GivenOptions } from "#sdk/client/options.ts";
+import { reportLargeLoad } from "#sdk/page/large-loads.ts";
+import type { Obstacle } from "#sdk/page/obstacle.ts";
+import { WaitingPage } from "#sdk/page/presence/waiting-page.ts";
+import { pageShared } from "#sdk/platform/page-shared.ts";
+import { fileSwarmId } from "#sdk/protocol/knowledge.ts";
+import type { AnnounceMessage, ClientMessage } from "#sdk/protocol/signaling/index.ts";
+import { OPEN_POLICY } from "#sdk/protocol/signaling/policy.ts";
+import { replaceFor } from "#test/support/client/replace-for.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+
+const SITE = "https://site.example/";
+const LARGE = ["a", "b", "c", "d", "e"];
+const hash = (bytes: Uint8Array | string) => createHash("sha256").update(bytes).digest();
+const sizeOf = (path: string) => (LARGE.includes(path) ? 4 * MIB : 4 * MIB - 1);
+const resources = [...LARGE, "small"].map((path) => ({
+  path,
+  size: sizeOf(path),
+  root: toBase64Url(hash(path)),
+}));
+const swarmOf = (path: string) =>
+  fileSwarmId(hash, "site.example", { root: hash(path), sizeBytes: sizeOf(path) });
+
+/** The page has announced its manifest's swarm, unless `isWelcomed` is false. */
+async function open(
+  t: TestContext,
+  options: Pick<GivenOptions, "mirrors" | "exclude" | "fileSwarms" | "upload"> = {},
+  { manifest = { resources } as object, isWelcomed = true } = {},
+) {
+  const sent: ClientMessage[] = [];
+  const requested: string[] = [];
+  const events = { wakes: 0, obstacles: [] as Obstacle[] };
+  let socket: { onmessage?(event: { data: string }): Promise<void> } | undefined;
+  let onEntries: ((list: object) => void) | undefined;
+  replaceFor(t, globalThis, {
+    navigator: {},
+    WebSocket: class {
+      readyState = 1;
+      constructor() {
+        socket = this as object;
+      }
+      send = (text: string) => sent.push(JSON.parse(text));
+      close(): void {}
+    },
+    PerformanceObserver: class {
+      constructor(given: typeof onEntries) {
+        onEntries = given;
+      }
+      observe(): void {}
+      disconnect(): void {}
+    },
+    fetch: async (url: string) => {
+      requested.push(url);
+      return Response.json(url.includes("rivulet-parts") ? { resources } : manifest);
+    },
+  });
+  const page = new WaitingPage(
+    { signal: "wss://signal.example", manifest: `${SITE}rivulet.json`, ...options },
+    { wake: () => events.wakes++, explain: (obstacle) => events.obstacles.push(obstacle) },
+    undefined,
+    undefined,
+  );
+  t.after(() => {
+    page.stop();
+    pageShared<unknown[]>("large-loads", []).length = 0;
+  });
+  const receive = (message: object) => socket?.onmessage?.({ data: JSON.stringify(message) });
+  await waitFor(() => socket && onEntries);
+  if (isWelcomed) await receive({ type: "welcome" });
+  return {
+    ...{ page, sent, requested, events, receive },
+    timed: (path: string, decodedBodySize: number) =>
+      onEntries?.({ getEntries: () => [{ name: SITE + path, decodedBodySize }] }),
+    fileAnnounces: () =>
+      sent.filter((one): one is AnnounceMessage => one.type === "announce" && one.file === true),
+    /** Resolves once what was reported before has been hashed too. */
+    async joined(path: string) {
+      reportLargeLoad(SITE + path, false);
+      await waitFor(() => page.presence.swarms.has(swarmOf(path)));
+    },
+  };
+}
+
+test("a waiting page announces the engine's swarms of the large listed files that it loads, also from a mirror", async (t) => {
+  reportLargeLoad(`${SITE}a`, false);
+  const { timed, fileAnnounces } = await open(t, { mirrors: ["https://cdn.example/v1"], exclude: ["/d"] });
+  for (const path of ["small", "unlisted", "d", "b"]) timed(path, 0);
+  reportLargeLoad("https://cdn.example/v1/c", false);
+  await waitFor(() => fileAnnounces().length >= 3);
+  assert.deepEqual(
+    new Set(fileAnnounces().map(({ content }) => content)),
+    new Set(["a", "b", "c"].map(swarmOf)),
+  );
+});
+
+test("it stays in the swarms of the latest four files, and in its manifest's", async (t) => {
+  const { joined, sent } = await open(t);
+  for (const path of LARGE) await joined(path);
+  assert.deepEqual(
+    sent.filter(({ type }) => type === "leave"),
+    [{ type: "leave", content: swarmOf("a") }],
+  );
+});
+
+for (const [what, options, live] of [
+  ["`fileSwarms: false`", { fileSwarms: false }, undefined],
+  ["a live manifest", {}, { stream: "s" }],
+] as const)
+  test(`with ${what} no file has a swarm`, async (t) => {
+    const { page } = await open(t, options, { manifest: { resources, live } });
+    assert.equal(await page.swarms.fileSwarmOf(`${SITE}a`), undefined);
+  });
+
+test("it loads a part of a split manifest only for a file that is known to be large", async (t) => {
+  const parts = ["a", "b"].map((from) => ({ from, id: from }));
+  const { timed, fileAnnounces, requested } = await open(t, {}, { manifest: { parts, resources: [] } });
+  timed("a", 0);
+  timed("b", 4 * MIB);
+  await waitFor(() => fileAnnounces()[0]?.content === swarmOf("b"));
+  assert.deepEqual(requested.slice(1), [`${SITE}rivulet-parts/b.json#rivulet`]);
+});
+
+test("a refused file swarm is no obstacle, leaves nothing pending, and is not announced again", async (t) => {
+  const { page, joined, receive, events, fileAnnounces } = await open(t);
+  const [content] = page.presence.swarms.keys();
+  await receive({ type: "peers", content, peers: [], members: 1 });
+  await joined("a");
+  await receive({ type: "error", code: "content-not-allowed", about: { content: swarmOf("a") } });
+  page.presence.joinFile(swarmOf("b"));
+  page.presence.announceAll();
+  assert.deepEqual([events.obstacles, page.presence.isPending, fileAnnounces().length], [[], false, 1]);
+});
+
+for (const [what, path, options, uploads, wakes] of [
+  ["wakes the page", "a", {}, true, 1],
+  ["wakes no page that does not list it", "unlisted", {}, true, 0],
+  ["wakes no page that excludes it", "a", { exclude: ["/a"] }, true, 0],
+  ["wakes no page that does not upload", "a", { upload: false }, true, 0],
+  ["wakes no page whose server forbids uploads", "a", {}, false, 0],
+] as const)
+  test(`a file that only an engine can keep ${what}`, async (t) => {
+    const { joined, receive, events } = await open(t, options, { isWelcomed: false });
+    reportLargeLoad(SITE + path, true);
+    await joined("b");
+    assert.equal(events.wakes, 0);
+    await receive({ type: "welcome", policy: { ...OPEN_POLICY, uploads } });
+    await joined("c");
+    assert.equal(events.wakes, wakes);
+  });
