@@ -1,13 +1,16 @@
 // What is particular to a file on another origin. The first-visit and differential tests have its main paths.
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
+import { pieceBytesFor } from "#sdk/content/manifest.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+import { records } from "../players/support/browser-storage.ts";
 import { HEAD, LARGE_BYTES, mediaOf, openPreparedSite, sharedFirefox } from "./support/first-visit.ts";
 import { HELD, isProbe } from "./support/held-requests.ts";
 
@@ -120,18 +123,21 @@ for (const browser of ["Chromium", "Firefox"])
       t,
       {
         "empty.html": HEAD,
-        "index.html": `${HEAD}<a href="/next.html">Next</a>`,
-        "next.html": `${HEAD}<script type="module" src="CDN/app.js"></script>`,
+        "index.html": `${HEAD}<script type="module" src="CDN/both.js"></script><a href="/next.html">Next</a>`,
+        "both.js": `// ${"y".repeat(20_000)}`,
+        "next.html": `${HEAD}<script type="module" src="CDN/both.js"></script><script type="module" src="CDN/app.js"></script>`,
         "app.js": MODULE,
       },
       { hasCdn: true, browser: browser === "Firefox" ? await firefox() : undefined, compress: true },
     );
-    await site.holder(["/app.js"]);
+    await site.holder(["/app.js", "/both.js"]);
     const page = await site.visit("/index.html");
     await waitFor(() => page.evaluate("window.Rivulet?.current?.stats.prefetchedBytes >= 20000"));
     await waitFor(() => page.evaluate("Rivulet.controlled"));
     site.setPace("/app.js", (request) => (isProbe(request) ? undefined : HELD));
     assert.equal(await seenBy(await site.visit("/next.html", page.browserContext())), 20_000);
+    // The HTTP cache has what the first page has loaded.
+    assert.deepEqual(site.origin.log.requests("/both.js"), []);
     assert.deepEqual(
       site.origin.log.requests("/app.js").map(({ bytes }) => bytes),
       [1],
@@ -163,19 +169,23 @@ test("a visitor who is alone keeps a file of a CDN without an engine, and seeds 
   assert.equal(site.origin.log.requests("/model.bin").filter(({ bytes }) => bytes > 1).length, 1);
 });
 
-test("a visitor who is alone stores the end of a file that exceeds its quota, and seeds that", async (t) => {
+test("a visitor who is alone stores a part of a file that exceeds its quota, and seeds that", async (t) => {
   const [sizeBytes, quotaBytes] = [40 * MIB, 16 * MIB];
+  const model = bytesOf(sizeBytes);
   const site = await openPreparedSite(
     t,
-    { "index.html": STREAMING, "model.bin": bytesOf(sizeBytes) },
-    { hasCdn: true, flags: ["--set", `quota-bytes=${quotaBytes}`, "--set", `memory-bytes=${4 * MIB}`] },
+    { "index.html": STREAMING, "empty.html": HEAD, "model.bin": model },
+    { hasCdn: true, flags: ["--set", `quota-bytes=${quotaBytes}`] },
   );
   const first = await site.visit("/index.html");
   await seenBy(first);
-  await waitFor(() => first.evaluate("navigator.storage.estimate().then(({ usage }) => usage > 12e6)"), {
-    seconds: 60,
-  });
-  // The origin stops where the holder's part has begun.
+  const lastPiece = createHash("sha256")
+    .update(model.subarray(-pieceBytesFor(sizeBytes)))
+    .digest("hex");
+  await waitFor(async () => (await records({ page: first })).includes(lastPiece), { seconds: 60 });
+  await first.goto("about:blank");
+  // This page has only what is on disk.
+  await site.visit("/empty.html", first.browserContext());
   site.stall(["/model.bin"], sizeBytes - 0.75 * quotaBytes);
   assert.equal(await seenBy(await site.visit("/index.html")), sizeBytes);
 });

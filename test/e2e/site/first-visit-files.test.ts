@@ -179,7 +179,7 @@ for (const host of ["", "CDN/"])
         headers: { "Content-Encoding": "br" },
       });
       const plain = await seenBy(site.visit("/index.plain.html"));
-      await site.holder([`${path}/.decoded`]);
+      await site.holder([`${site.origin.url}${path}/.decoded`]);
       site.stall([path]);
       const page = await site.visit("/index.html");
       assert.deepEqual(await seenBy(page), plain);

@@ -1,5 +1,6 @@
 import { attempt } from "../base/attempt.ts";
 import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
+import type { GivenOptions } from "../client/options.ts";
 import { mayStore } from "../client/policy/may-store.ts";
 import { readerFor } from "../client/quality/page-quality.ts";
 import type { SharedRivulet } from "../page/shared-rivulet.ts";
@@ -61,6 +62,7 @@ export class Site implements TabPage {
       prefetchSite: {
         readCached: async (url) =>
           (await honoursOnlyIfCached(url)) ? this.#serviceWorker?.read(url) : undefined,
+        wasMirrored: (url) => wasMirrored(url, visit.options),
         onStored: (page, urls) => this.#serviceWorker?.prefetched(page, urls),
       },
     });
@@ -155,6 +157,14 @@ export class Site implements TabPage {
     return (report, signal) =>
       void this.#started.promise.then(() => watchLinks(report, { signal, isWanted }));
   }
+}
+
+function wasMirrored(url: string, { manifest = "", mirrors = [] }: GivenOptions): boolean {
+  const path = url.slice(manifest.replace(/\/[^/]*$/, "/").length);
+  return mirrors.some((mirror) => {
+    const mirrored = parseUrl(mirror.replace(/\/?$/, "/") + path, url)?.href;
+    return mirrored !== undefined && performance.getEntriesByName(mirrored).length > 0;
+  });
 }
 
 /** False for a script from the browser's cache, and where its server does not allow Resource Timing. */

@@ -3,7 +3,11 @@ import type { Viewer } from "../../../support/pages/stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 /** It does not create a database that is missing. */
-function read({ page }: Viewer, database: string, method: "getAll" | "getAllKeys"): Promise<unknown> {
+function read(
+  { page }: Pick<Viewer, "page">,
+  database: string,
+  method: "getAll" | "getAllKeys",
+): Promise<unknown> {
   return page.evaluate(`(async () => {
     const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
     if (!(await indexedDB.databases()).some(({ name }) => name === "${database}")) return [];
@@ -15,7 +19,7 @@ function read({ page }: Viewer, database: string, method: "getAll" | "getAllKeys
 }
 
 /** The keys of the store's records that hold bytes. */
-export async function records(viewer: Viewer): Promise<string[]> {
+export async function records(viewer: Pick<Viewer, "page">): Promise<string[]> {
   const keys = (await read(viewer, "rivulet", "getAllKeys")) as string[];
   return keys.filter((key) => !key.startsWith("index:"));
 }

@@ -75,6 +75,12 @@ export async function openPreparedSite(
     });
   const origin = await startHost({ ...(hasCdn && { cors: false, headers: ALLOW_ORIGIN }), ...options });
   const pageHost = hasCdn ? await startHost({ headers: pageHeaders }) : origin;
+  const contexts = new Set<BrowserContext>();
+  const chromium = await shareChromium(contexts);
+  t.after(async () => {
+    await chromium.close();
+    await Promise.all([origin.close(), hasCdn && pageHost.close(), signaling.close()]);
+  });
   const pageUrl = hasCdn && !isSameSite ? pageHost.url.replace("127.0.0.1", "localhost") : pageHost.url;
   const texts = Object.entries(files).flatMap(([path, text]) =>
     typeof text === "string" ? [[path, hasCdn ? text.replaceAll("CDN", origin.url) : text] as const] : [],
@@ -87,12 +93,6 @@ export async function openPreparedSite(
   writeFileSync(worker, serviceWorkerWithoutLimits(readFileSync(worker)));
   for (const [path, html] of texts)
     if (path.endsWith(".html")) writeFileSync(join(folder, path.replace(/html$/, "plain.html")), html);
-  const contexts = new Set<BrowserContext>();
-  const chromium = await shareChromium(contexts);
-  t.after(async () => {
-    await chromium.close();
-    await Promise.all([origin.close(), hasCdn && pageHost.close(), signaling.close()]);
-  });
   const consoles = new Map<Page, readonly string[]>();
 
   /** A first visit, unless `context` is that of an earlier one. */

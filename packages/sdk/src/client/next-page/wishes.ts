@@ -20,6 +20,8 @@ export interface Wishes {
 export interface PrefetchSite {
   /** A file from the browser's HTTP cache; undefined when it is not there. */
   readCached(url: string): Promise<ArrayBuffer | undefined>;
+  /** Whether this page has loaded the file from a mirror, where `readCached` cannot look. */
+  wasMirrored?(url: string): boolean;
   /** The store has these files of a page, or without a page those that the owner named. */
   onStored(page: string | undefined, urls: readonly string[]): void;
 }

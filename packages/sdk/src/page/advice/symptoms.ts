@@ -92,7 +92,8 @@ export class Symptoms {
       { buffered: true },
     );
     signal.addEventListener("abort", stop);
-    watchLargeLoads(() => this.lookSoon());
+    const stopWatching = watchLargeLoads(() => this.lookSoon());
+    signal.addEventListener("abort", stopWatching);
     addEventListener("playing", ({ target }) => this.played(target as HTMLVideoElement), {
       capture: true,
       signal,

@@ -1,5 +1,9 @@
 import { attempt } from "../../base/attempt.ts";
+import { MIB } from "../../base/bytes.ts";
 import { marked } from "./mark.ts";
+
+/** The HTTP cache may refuse a larger file. In a private window, that of Chromium keeps none above about 6 MB. */
+export const LARGE_FILE_BYTES = 4 * MIB;
 
 /**
  * Whether this page can look a URL up in the HTTP cache so that a miss never reaches the network. Browsers allow

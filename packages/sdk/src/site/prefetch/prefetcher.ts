@@ -226,8 +226,10 @@ export class Prefetcher {
     const findings = this.#findings.get(url) ?? {};
     this.#findings.set(url, findings);
     findings.isOffered = await file.isOffered();
+    const { site } = this.#parts;
+    if (site?.wasMirrored?.(url)) findings.isCached = true;
     if (findings.isOffered)
-      findings.isCached ??= (await this.#parts.site?.readCached(url))?.byteLength === file.sizeBytes;
+      findings.isCached ??= (await site?.readCached(url))?.byteLength === file.sizeBytes;
   }
 
   /** Whole files only: the rest of a file would come from the origin as a range, which is not compressed. */

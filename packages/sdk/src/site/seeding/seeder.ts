@@ -3,6 +3,7 @@ import { second } from "../../base/time.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
 import { decodedUrl, storedUrl } from "../../content/decoded-files.ts";
 import type { Load, PlayerLoad, RequestLoad, ResponseLoad } from "../../platform/loads.ts";
+import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { CachedPart, CacheQuery } from "./cache-reader.ts";
 import { ListedLoad } from "./listed-load.ts";
@@ -158,6 +159,9 @@ export class Seeder {
     const { status = 200, decodedBytes, wireBytes, destination } = load;
     const isStored = engine.has(file.listedUrl);
     file.responded(load, isStored);
+    // Another origin's file cannot be looked up. A probe for it would cost more than the hit that the next page most likely has.
+    if (!this.#isOwn(file) && !isStored && status === 200 && file.sizeBytes < LARGE_FILE_BYTES)
+      cache.found(file.name, true);
     // No size is told of a Service Worker's response. Without one it was a HEAD, and a miss would be logged.
     const isWhole =
       decodedBytes === file.sizeBytes || (decodedBytes === 0 && status === 200 && cache.isSilent);
@@ -181,8 +185,12 @@ export class Seeder {
       this.#after(`count ${url}`, ESTIMATE_AFTER_MS, () => file.loadedAtLeast(buffered.size));
   }
 
-  #mayRead({ url, isDone }: ListedLoad): boolean {
-    return !isDone && !this.#isClosed && url.startsWith(`${this.#parts.cache.origin}/`);
+  #isOwn({ url }: ListedLoad): boolean {
+    return url.startsWith(`${this.#parts.cache.origin}/`);
+  }
+
+  #mayRead(file: ListedLoad): boolean {
+    return !file.isDone && !this.#isClosed && this.#isOwn(file);
   }
 
   #isUnseen(file: ListedLoad): boolean {

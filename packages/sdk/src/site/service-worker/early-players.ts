@@ -5,14 +5,9 @@ import { keyOf } from "../../platform/urls.ts";
 import { copiedBody } from "./copied-body.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import type { Leaders } from "./leaders.ts";
+import type { Named } from "./messages.ts";
 
 const MAX_NAMED = 1000;
-
-/** The URLs that a page's early tag has. */
-export interface Named {
-  readonly manifest: string;
-  readonly mirrors?: readonly string[] | undefined;
-}
 
 /** Players that begin before their page runs an engine. What they load is kept in memory, so that the engine can seed it. */
 export class EarlyPlayers {

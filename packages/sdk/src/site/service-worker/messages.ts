@@ -6,7 +6,6 @@ import type { RemoteFetchReply, RemoteFetchRequest } from "../../page/tabs/messa
 import type { Load } from "../../platform/loads.ts";
 import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import type { CacheQuery } from "../seeding/cache-reader.ts";
-import type { Named } from "./early-players.ts";
 
 /*
  * Messages between pages and the Service Worker. The field `rivulet` marks them among a site's other messages. Page and
@@ -103,6 +102,12 @@ export type ToServiceWorker =
   | { readonly rivulet: "awake" }
   | { readonly rivulet: "forget" }
   | { readonly rivulet: "leave"; readonly manifest: string };
+
+/** The URLs that a page's early tag has. */
+export interface Named {
+  readonly manifest: string;
+  readonly mirrors?: readonly string[] | undefined;
+}
 
 export interface LargeFileUse {
   /** By a `<video>` or `<audio>`. */

@@ -6,6 +6,7 @@ import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import type { Playback } from "../../client/segments/playback.ts";
 import { storedUrl } from "../../content/decoded-files.ts";
+import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import { resultWithin, within } from "../../platform/timers.ts";
 import { canBeMatched } from "../response-match.ts";
@@ -23,9 +24,6 @@ const SLOW_PROBE_MS = second;
 
 /** Viewers who want a file of this size at the same time gain more by sharing the download than its probe costs. */
 const MIN_SHARED_BYTES = 1 * MIB;
-
-/** The HTTP cache may refuse a larger file. In a private window, that of Chromium keeps none above about 6 MB. */
-export const LARGE_FILE_BYTES = 4 * MIB;
 
 /** After a seek a player stalls until it has about this much, so peers get little time for it. */
 const SEEK: Playback = { dueInMs: 0.6 * second, bytes: 256 * KIB };

@@ -3,6 +3,7 @@ import { requestedRange } from "../../client/bodies/hidden-range.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
 import type { Load } from "../../platform/loads.ts";
+import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { isCrossOrigin } from "../../platform/urls.ts";
 import { CrossOriginPlayers, withCors } from "./cross-origin-players.ts";
 import { EarlyPlayers } from "./early-players.ts";
@@ -18,7 +19,7 @@ import type { PeerHistory } from "./peer-history.ts";
 import { AllPlayerRanges, fetchForPlayer, type PlayerRanges } from "./player-ranges.ts";
 import { isFirstRequest, isPlayer, type Players } from "./players.ts";
 import { QueuedCopies } from "./queued-copies.ts";
-import { LARGE_FILE_BYTES, type PageResponse, Responder, type ResponderParts } from "./responder.ts";
+import { type PageResponse, Responder, type ResponderParts } from "./responder.ts";
 import type { FetchEvent } from "./scope.ts";
 import type { OriginHeads } from "./validation.ts";
 

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { OriginHeads, Validation } from "#sdk/site/service-worker/validation.ts";
+import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
+
+const SIZE = VIDEO_BYTES.length;
+const URL_ON_CDN = "https://cdn.example/video.bin";
+const listed = { ...(await listedOf(VIDEO_BYTES, "video/mp4")), url: URL_ON_CDN };
+
+interface Cdn {
+  readonly sizeBytes?: number;
+  readonly status?: number;
+  readonly type?: string;
+  readonly headers?: Record<string, string>;
+}
+
+/** A CDN that hides Content-Range, and the names of the headers of each request to it. */
+function stage(t: TestContext, { sizeBytes = SIZE, status = 206, type = "cors", headers = {} }: Cdn = {}) {
+  Object.assign(globalThis, { origin: "https://site.example" });
+  t.after(() => Reflect.deleteProperty(globalThis, "origin"));
+  const sent: string[][] = [];
+  t.mock.method(globalThis, "fetch", async (_: string, init: RequestInit) => {
+    const own = new Headers(init.headers);
+    sent.push([...own.keys()]);
+    if (type === "error") throw new TypeError("Failed to fetch");
+    const [first = 0, last = 0] = own.get("range")?.match(/\d+/g)?.map(Number) ?? [];
+    const length = Math.min(last + 1, sizeBytes) - first;
+    const head = {
+      status: length > 0 ? status : 416,
+      headers: { "content-length": `${length}`, ...headers },
+    };
+    return Object.defineProperty(new Response(null, head), "type", { value: type });
+  });
+  const heads = new OriginHeads();
+  return { sent, heads, validation: new Validation(new Request(URL_ON_CDN), listed, heads) };
+}
+
+for (const [expected, cdn] of [
+  [undefined, {}],
+  ["differs", { sizeBytes: SIZE + 1 }],
+  ["differs", { sizeBytes: SIZE - 1 }],
+  ["unreadable", { type: "error" }],
+  ["redirected", { type: "opaqueredirect" }],
+  ["cookies", { status: 403 }],
+  ["cookies", { headers: { "cache-control": "private" } }],
+  ["unlisted", { status: 503 }],
+] as const)
+  test(`one probe without a preflight finds ${expected ?? "the listed file"} at ${JSON.stringify(cdn)}`, async (t) => {
+    const { validation, sent } = stage(t, cdn);
+    assert.deepEqual([await validation.admit(), sent], [expected, [["range"]]]);
+  });
+
+test("an exposed ETag is not sent back, and a player's first range needs no second probe", async (t) => {
+  const { validation, heads, sent } = stage(t, { headers: { etag: '"a"', "cache-control": "no-cache" } });
+  await validation.admit();
+  const revalidate = () => validation.revalidate(heads.get(listed) ?? assert.fail(), false);
+  await revalidate();
+  assert.equal(sent.length, 1);
+  assert.ok((await revalidate()) instanceof Headers);
+  assert.deepEqual(sent, [["range"], ["range"]]);
+});
+
+test("the store's file counts for a mirror, without what the page's own host has said of it", (t) => {
+  const { heads } = stage(t);
+  const said = { isListed: true, isCached: true, isConfirmed: true };
+  heads.record({ ...listed, url: listed.listedUrl }, new Headers({ "cache-control": "max-age=600" }), said);
+  const { isListed, isCached, isConfirmed, headers } = heads.get(listed) ?? assert.fail();
+  assert.deepEqual([isListed, isCached, isConfirmed, headers], [true, false, false, []]);
+});
