@@ -140,7 +140,9 @@ class Takeover {
     const { engine } = this.#leading.tab;
     const adopting: Promise<unknown>[] = [];
     return new PieceVerifier(this.#listed, start, (offset, bytes) => {
-      adopting.push(engine.adopt(this.#listed.listedUrl, bytes, offset));
+      // In order, so that a store which is too small for the file keeps its end in one run.
+      const previous = Promise.resolve(adopting.at(-1));
+      adopting.push(previous.then(() => engine.adopt(this.#listed.listedUrl, bytes, offset)));
       return adopting.length > MAX_ADOPTING && adopting.shift();
     });
   }
