@@ -87,6 +87,8 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     /^Readable(ByteStreamController|StreamBYOBRequest)\.\w+ in site\/early\/download/,
     "falls back to a default stream",
   ],
+  [/^ReadableStreamBYOBReader\.\w+ in site\/early\//, "falls back when there is no such reader"],
+  [/requestVideoFrameCallback in page\/first-frames/, "behind a feature test"],
 ];
 
 const SAMPLE = `

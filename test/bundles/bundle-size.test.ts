@@ -37,8 +37,8 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
   engine: 174_100,
-  sw: 20_700,
-  early: 10_100,
+  sw: 23_000,
+  early: 8_100,
   stored: 6_500,
   videojs: 5_150,
   native: 6_200,

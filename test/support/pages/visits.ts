@@ -10,7 +10,7 @@ export const VISITS = {
   "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 36_300 },
   "a viewer who is told why nothing is saved": {
     scripts: scripts("hls", "waiting-reports", "diagnosis", "advice"),
-    budget: 42_600,
+    budget: 42_900,
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),

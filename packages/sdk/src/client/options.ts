@@ -72,7 +72,7 @@ export interface RivuletOptions {
    * forensic watermarking.
    */
   readonly mediaQuery?: "signed" | "ignore" | "match";
-  /** URLs of folders that have the same files as the manifest's base folder, for example on a second CDN. */
+  /** URLs of folders that have the same files as the manifest's base folder, for example on a CDN. `rivulet prepare --cdn` sets it. */
   readonly mirrors?: readonly string[];
   /** Query parameters that never change the bytes: `v,utm_*`. If you ignore a version, deploy manifest and files together. */
   readonly ignoreQuery?: readonly string[];

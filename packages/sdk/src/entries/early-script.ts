@@ -7,7 +7,6 @@ import { watchFetches } from "../site/early/fetches.ts";
 import { LargeFiles } from "../site/early/large-files.ts";
 import { EARLY_SCRIPT, type EarlyScript, earlyScript, type Leading } from "../site/early/link.ts";
 import { holdPlayers } from "../site/early/players.ts";
-import { takeOver } from "../site/early/takeover.ts";
 import { WaitingDownloads } from "../site/early/waiting-downloads.ts";
 import { watchXhrs } from "../site/early/xhr.ts";
 
@@ -39,7 +38,7 @@ function start(dataset: DOMStringMap): void {
   const waiting = new WaitingDownloads();
   const onDownload = (download: Download) => {
     if (!leading) return waiting.add(download);
-    void takeOver(download, leading)
+    void Promise.resolve(leading.takeOver?.(download))
       .catch(() => undefined)
       .then(() => download.close());
   };

@@ -13,6 +13,7 @@ import { DEFAULT_MEMORY_BYTES, DEFAULT_QUOTA_BYTES } from "../platform/store/lim
 import { deferred } from "../platform/timers.ts";
 import { parseUrl } from "../platform/urls.ts";
 import { earlyScript } from "./early/link.ts";
+import { takeOver } from "./early/takeover.ts";
 import { elementServer } from "./elements/elements.ts";
 import { adoptFromHttpCache } from "./http-cache.ts";
 import { watchLinks } from "./link-watcher.ts";
@@ -80,7 +81,8 @@ export class Site implements TabPage {
     void tab.started.then(() => {
       if (!worker || tab.state !== "running") return;
       stops.push(watchPeers(tab.engine, worker.reportPeers.bind(worker)));
-      earlyScript()?.lead({ tab, worker, storeBytes: this.#storeBytes });
+      const leading = { tab, worker, storeBytes: this.#storeBytes };
+      earlyScript()?.lead({ ...leading, takeOver: (download) => takeOver(download, leading) });
     });
     return () => {
       for (const stop of stops) stop?.();

@@ -67,6 +67,7 @@ const CASES: readonly Case[] = [
   ["the page's CSP blocks", ["failed csp"], /blocks the CDN's files.*Add http:\S+ to connect-src/, (site) => site.csp("connect-src 'self' SIGNAL")],
   ["the Service Worker's CSP blocks", ["failed csp"], /rivulet-sw\.js blocks the CDN's files/, (site) => site.headers("/rivulet-sw.js", { "Content-Security-Policy": "default-src 'self'" })],
   ["sends private files", ["warning caching", "warning savings"], /private.*First page: nothing/s, onCdn({ headers: { "Cache-Control": "private" } })],
+  ["got the file after the manifest", ["warning caching", "warning savings"], /newer than the manifest.*First page: nothing/s, onCdn({ headers: { "Last-Modified": "Fri, 01 Jan 2100 00:00:00 GMT" } })],
   ["lacks a file that the page names there", ["failed staleness"], /HTTP 404: http:\S+\/game\.data/, onCdn({ status: 404 })],
   ["needs cookies, at a computed URL", ["warning staleness", "warning savings"], /First page: nothing/, all(computed, onCdn({ status: 401 }))],
   ["alone has a file with a computed URL", [], /First page: up to 4/, all(computed, (site) => site.origin.files.delete("/game.data"))],

@@ -33,13 +33,13 @@ export function bypassOf(
     response.headers.get("cache-control") ?? "",
     response.headers.get("last-modified"),
   ];
-  // CORS hides Vary from the page. On another origin the hashes decide, and no date does.
+  // CORS hides Vary from the page.
   const vary = isCrossOrigin ? null : response.headers.get("vary");
   if (variesByVisitor(vary) || /\bprivate\b(?!=)/i.test(control))
     return "with Cache-Control: private, or a Vary such as Cookie or Accept";
   if (response.isRedirected) return "that redirect";
   const listed = { ...file, listedUrl: file.url.href, publishedAt: index.publishedAt };
-  if (isCrossOrigin || /immutable/i.test(control) || !mayBeEdited(listed, modified)) return undefined;
+  if (/immutable/i.test(control) || !mayBeEdited(listed, modified)) return undefined;
   return `that ${modified && index.publishedAt ? "are" : "may be"} newer than the manifest`;
 }
 

@@ -17,7 +17,7 @@ export function fileDiffers(url = "A large file"): Advice {
   return {
     cause: "file-differs",
     why: `${url} differs from the manifest, or is newer, so it is not shared.`,
-    fix: "Upload the files of this build before its manifest, and purge your CDN.",
+    fix: "Upload the files of this build before its manifest, send Last-Modified with both, and purge your CDN.",
   };
 }
 
@@ -28,7 +28,7 @@ export function adviceOfBypass(bypass: Bypass, url: string, page: string): Advic
   if (bypass === "cookies")
     return {
       cause: "personal-request",
-      why: `${url} is private or needs cookies, so it is not shared.`,
+      why: `${url} is private, needs cookies or is requested with them, so it is not shared.`,
       fix: 'If the file is public, serve it without a login and "Cache-Control: private", and request it without credentials.',
     };
   // Browsers hide why a request has failed.

@@ -11,7 +11,7 @@ export class BlockedHosts {
   constructor(scope: Pick<EventTarget, "addEventListener">) {
     scope.addEventListener("securitypolicyviolation", (event) => {
       const { blockedURI, disposition } = event as SecurityPolicyViolationEvent;
-      if (disposition === "enforce" && URL.canParse(blockedURI))
+      if (disposition === "enforce" && /^https?:/.test(blockedURI))
         this.#origins.add(new URL(blockedURI).origin);
     });
   }
