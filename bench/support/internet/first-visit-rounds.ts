@@ -10,7 +10,7 @@ import { runCli } from "../../../test/support/cli/run-cli.ts";
 import { stats } from "../../../test/support/pages/visit.ts";
 import { constantRate, MEDIA_CACHE, runFfmpeg } from "../ffmpeg.ts";
 import { mean, sum } from "../results.ts";
-import { SIGNAL_URL } from "./site.ts";
+import { SIGNAL_URL, SITE_URL } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD, SETTLE_MS } from "./stage.ts";
 import type { Tab } from "./visitor.ts";
 
@@ -21,7 +21,14 @@ const SEEKS = [61, 35];
 const WITHIN_MS = 180_000;
 const VIDEO = 'document.querySelector("video")';
 
-/** One page and one large file, after `rivulet prepare`. */
+interface Build {
+  /** The page's markup, given the file's URL. */
+  readonly bodyOf: (url: string) => string;
+  readonly name: string;
+  readonly bytes: Uint8Array;
+}
+
+/** One page and one large file, after `rivulet prepare`. The page loads the file from the site's CDN host. */
 class PreparedPage {
   readonly #stage: InternetStage;
   readonly #folder: string;
@@ -36,15 +43,18 @@ class PreparedPage {
 
   static async publish(
     stage: InternetStage,
-    { body, name, bytes }: { readonly body: string; readonly name: string; readonly bytes: Uint8Array },
+    { bodyOf, name, bytes }: Build,
     settings: readonly string[] = [],
   ): Promise<PreparedPage> {
     const { site } = stage;
     const folder = site.newFolder();
+    const mirror = site.cdnUrl === SITE_URL ? "" : `${site.cdnUrl}${folder}/`;
+    const body = bodyOf(mirror + name);
     site.publish(`${folder}/${name}`, bytes);
     site.publish(`${folder}/rivulet.html`, PAGE_HEAD + body);
     site.publish(`${folder}/empty.html`, PAGE_HEAD);
     const flags = ["--signal", SIGNAL_URL, "--no-cache", ...settings.map((setting) => `--set=${setting}`)];
+    if (mirror) flags.push(`--set=mirrors=${mirror}`);
     const { status, stderr } = await runCli(["prepare", join(site.root, folder), ...flags]);
     if (status !== 0) throw new Error(stderr);
     site.publish(`${folder}/plain.html`, PAGE_HEAD + body);
@@ -107,12 +117,12 @@ export async function bundleRound(
 ): Promise<Measurements> {
   const name = isCompressed ? "game.data.br" : "game.data";
   const bytes = isCompressed ? compressedCode() : randomBytes(BUNDLE_BYTES);
-  const body = `<script>
-    fetch("${name}").then((response) => response.arrayBuffer()).then(({ byteLength }) => {
+  const bodyOf = (url: string) => `<script>
+    fetch("${url}").then((response) => response.arrayBuffer()).then(({ byteLength }) => {
       window.doneMs = byteLength === ${BUNDLE_BYTES} && performance.now();
     });
   </script>`;
-  const site = await PreparedPage.publish(stage, { body, name, bytes }, settings);
+  const site = await PreparedPage.publish(stage, { bodyOf, name, bytes }, settings);
   await site.addHolders(BUNDLE_HOLDERS, isCompressed ? "/.decoded" : "");
   const plain = await site.visit("plain", (page) => numberIn(page, "window.doneMs"));
   const uploadedBefore = await site.uploadedBytes();
@@ -166,7 +176,7 @@ export async function filmRound(stage: InternetStage): Promise<Measurements> {
 }
 
 function publishFilm(stage: InternetStage): Promise<PreparedPage> {
-  const body = `<body><video src="film.mp4" autoplay muted></video><script>
+  const bodyOf = (url: string) => `<body><video src="${url}" autoplay muted></video><script>
     const video = ${VIDEO};
     window.stalls = 0;
     video.onplaying = () => (window.firstFrameMs ??= performance.now());
@@ -177,7 +187,7 @@ function publishFilm(stage: InternetStage): Promise<PreparedPage> {
       video.currentTime = seconds;
     });
   </script>`;
-  return PreparedPage.publish(stage, { body, name: "film.mp4", bytes: film() });
+  return PreparedPage.publish(stage, { bodyOf, name: "film.mp4", bytes: film() });
 }
 
 function film(): Buffer {

@@ -18,7 +18,7 @@ const SCENARIOS = [
 ] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 const CDNS = ["other", "same"] as const;
-/** Whether video is on another host than the page. */
+/** Whether video and the files of `first-visit` are on another host than the page. */
 export type Cdn = (typeof CDNS)[number];
 
 export interface Frame {
@@ -54,7 +54,7 @@ Options:
   --world NAME    network profile: ${PROFILE_NAMES.join(", ")} (city)
   --runs N        rounds of each scenario (3)
   --only NAME,…   run only the rounds of these names, such as officeSeeder
-  --cdn NAME      the video's host: other, or the same as the page's (other)
+  --cdn NAME      the host of video and of first-visit's files: other, or the same as the page's (other)
   --frame WxH     weak: the size of the video (1920x1080)
   --plain         vod and live: also play without Rivulet
   --service       vod, live and office: also play with the manifest service, and no manifest

@@ -38,7 +38,7 @@ export class Site {
   readonly root: string;
   /** SHA-256 of the certificate's public key, in base64, for browsers to trust. */
   readonly keyHash: string;
-  /** The origin of video, playlists and their manifests. It serves `root` too. */
+  /** The origin of video, playlists, their manifests, and the files of `first-visit`. It serves `root` too. */
   readonly cdnUrl: string;
   readonly #folder: string;
   #rounds = 0;
@@ -141,6 +141,8 @@ http {
       if ($arg__HLS_msn != "") { proxy_pass http://127.0.0.1:${PACKAGER_PORT}; }
     }
     location ~ \\.br$ {
+      # A location with add_header inherits none.
+      add_header Access-Control-Allow-Origin $allowed_origin always;
       add_header Content-Encoding br;
     }
     default_type application/octet-stream;
