@@ -23,6 +23,7 @@ import { LIBRARY_PAGES, type LibraryPage, type Order, RECORDER } from "./support
 const firefox = sharedFirefox();
 
 const OUR_TAG = /<script[^>]* src="[^"]*rivulet[^>]*><\/script>/g;
+const FILE_URL = /"\/?(a\.data|film\.mp4)/g;
 const MARK = "<!--tags-->";
 
 /** Players and images with their attributes, and the names of the other elements. Progress bars repeat theirs for each range. */
@@ -33,20 +34,28 @@ const SNAPSHOT = `window.seen?.result !== undefined && JSON.stringify({
     .filter((one, at, all) => one !== all[at - 1]),
 })`;
 
+interface Case {
+  readonly browser: BrowserName;
+  readonly page: LibraryPage;
+  readonly order: Order;
+  readonly hasCdn: boolean;
+}
+
 /** The page after `rivulet prepare`, with Rivulet's tags moved before or after the library's. */
-async function openLibrarySite(t: TestContext, browser: BrowserName, page: LibraryPage, order: Order) {
+async function openLibrarySite(t: TestContext, { browser, page, order, hasCdn }: Case) {
   const { library, code, body = "", file } = page;
   const scripts = `${RECORDER}<script src="/library.js"></script>`;
   const head = order === "before" ? scripts + MARK : MARK + scripts;
+  const built = `${HEAD}${head}<body><script>${code}</script>${body}`;
   const site = await openPreparedSite(
     t,
     {
-      "index.html": `${HEAD}${head}<body><script>${code}</script>${body}`,
+      "index.html": hasCdn ? built.replace(FILE_URL, '"CDN/$1') : built,
       "empty.html": HEAD,
-      "library.js": await libraryScript(library),
+      "library.js": Buffer.from(await libraryScript(library)),
       [file]: file === "a.data" ? bytesOf(LARGE_BYTES) : mediaOf(t, "front.mp4"),
     },
-    { browser: browser === "Firefox" ? await firefox() : undefined },
+    { hasCdn, browser: browser === "Firefox" ? await firefox() : undefined },
   );
   const index = join(site.folder, "index.html");
   const html = readFileSync(index, "utf8");
@@ -55,8 +64,9 @@ async function openLibrarySite(t: TestContext, browser: BrowserName, page: Libra
   return site;
 }
 
-async function compare(t: TestContext, browser: BrowserName, library: LibraryPage, order: Order) {
-  const site = await openLibrarySite(t, browser, library, order);
+async function compare(t: TestContext, given: Case) {
+  const { browser, page: library, order, hasCdn } = given;
+  const site = await openLibrarySite(t, given);
   const path = `/${library.file}`;
   const isMedia = library.file === "film.mp4";
   /** The page's code runs while its player waits, for the origin or for the Service Worker. */
@@ -67,8 +77,13 @@ async function compare(t: TestContext, browser: BrowserName, library: LibraryPag
     release?.();
     return page;
   };
+  // A limit that docs/site.md states: in Firefox, a player on a CDN host has `crossorigin` until its metadata has loaded.
+  const ignoring = (key: string, value: unknown) =>
+    key === "changes" && hasCdn && browser === "Firefox"
+      ? (value as string[]).filter((name) => name !== "crossorigin")
+      : value;
   const observed = async (page: Page) => ({
-    page: JSON.parse(String(await page.evaluate(SNAPSHOT))),
+    page: JSON.parse(String(await page.evaluate(SNAPSHOT)), ignoring),
     console: site.consoleOf(page).filter((line) => !line.startsWith("[rivulet] Nothing comes from peers")),
   });
   const plainPage = await open("/index.plain.html");
@@ -107,13 +122,19 @@ async function compare(t: TestContext, browser: BrowserName, library: LibraryPag
 const ordersOf = ({ file }: LibraryPage): Order[] =>
   file === "a.data" ? ["before", "after"] : ["after", "before"];
 const inFirefox = LIBRARY_PAGES.filter(({ name }) => /Video\.js|reduced|replaces|pauses|zone/.test(name));
-const CASES = [
+const named = (name: string) => LIBRARY_PAGES.find((page) => page.name === name) ?? assert.fail(name);
+const USUAL = { browser: "Chromium", order: "after", hasCdn: false } as const;
+const CASES: readonly Case[] = [
   ...[0, 1].flatMap((at) =>
-    LIBRARY_PAGES.map((page) => ["Chromium", page, ordersOf(page)[at] as Order] as const),
+    LIBRARY_PAGES.map((page) => ({ ...USUAL, page, order: ordersOf(page)[at] as Order })),
   ),
-  ...inFirefox.map((page) => ["Firefox", page, "after"] as const),
-] as const;
+  ...inFirefox.map((page) => ({ ...USUAL, page, browser: "Firefox" as const })),
+  { ...USUAL, page: named("Sentry, by fetch"), hasCdn: true },
+  { ...USUAL, page: named("axios"), hasCdn: true },
+  { ...USUAL, page: named("Video.js"), hasCdn: true },
+  { ...USUAL, page: named("Video.js"), hasCdn: true, browser: "Firefox" },
+];
 
-for (const [browser, page, order] of casesOf(CASES, 3))
-  test(`${browser}: a page with ${page.name} ${order} our tags is the same alone, with a peer and on a return`, (t) =>
-    compare(t, browser, page, order));
+for (const one of casesOf(CASES, 3))
+  test(`${one.browser}: a page with ${one.page.name} ${one.order} our tags${one.hasCdn ? " and a CDN host" : ""} is the same alone, with a peer and on a return`, (t) =>
+    compare(t, one));
