@@ -13,6 +13,9 @@ export interface Seen {
     readonly headers: Readonly<Record<string, string>>;
     readonly sha256: string;
   };
+  /** What only the browser's own `fetch` has to match. */
+  readonly source?: Pick<Response, "type" | "url" | "redirected">;
+  readonly error?: string;
 }
 
 /** How far a request has come. */
@@ -25,11 +28,11 @@ export interface Progress {
 /** Makes one request. It runs in pages too, so it uses nothing from outside. */
 export async function observe(
   get: (url: string, init: RequestInit) => Promise<Response>,
-  { url, range }: GeneratedFile["request"],
+  { url, range, ...init }: GeneratedFile["request"],
   progress: Progress = { bodyBytes: 0 },
 ): Promise<Seen> {
   try {
-    const response = await get(url, range ? { headers: { range } } : {});
+    const response = await get(url, range ? { ...init, headers: { range } } : init);
     progress.status = response.status;
     const reader = response.body?.getReader();
     const parts: Uint8Array[] = [];
@@ -46,9 +49,13 @@ export async function observe(
     const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", body));
     const headers = [...response.headers].filter(([name]) => !/^(date|connection|keep-alive)$/.test(name));
     const sha256 = Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
-    return { response: { status: response.status, headers: Object.fromEntries(headers), sha256 } };
-  } catch {
-    return {};
+    const { status, type, redirected } = response;
+    return {
+      response: { status, headers: Object.fromEntries(headers), sha256 },
+      source: { type, url: response.url, redirected },
+    };
+  } catch (error) {
+    return { error: (error as Error).name };
   } finally {
     progress.isOver = true;
   }
@@ -82,12 +89,22 @@ export function needsPunctualPeers(file: GeneratedFile): boolean {
   );
 }
 
+/** A request for one byte. On another origin it names a second one, beyond the listed length. */
+function isProbe(request: string): boolean {
+  const [, first, last] = /^GET bytes=(\d+)-(\d+)/.exec(request) ?? [];
+  return Number(last) - Number(first) <= 1;
+}
+
 /**
  * A limit that docs/site.md states: a download can fail if the file is replaced after the Service Worker's probe, whose headers
  * the page has by then. It must not end with any other bytes.
  */
 function isReplacedAfterProbe({ trouble }: GeneratedFile, { load }: Visit): boolean {
-  return trouble === "deployed" && /^GET bytes=(\d+)-\1\b/.test(load.requests[0] ?? "");
+  return trouble === "deployed" && isProbe(load.requests[0] ?? "");
+}
+
+function describe({ bytes, changed, ...traits }: GeneratedFile, plain: Visit, rivulet: Visit): string {
+  return JSON.stringify({ ...traits, sizeBytes: bytes.length, plain, rivulet });
 }
 
 /**
@@ -99,11 +116,11 @@ export function assertSame(
   given: { plain: Visit; rivulet: Visit; canPeersHelp: boolean },
 ): void {
   const { plain, rivulet, canPeersHelp } = given;
-  const { bytes, changed, ...traits } = file;
-  const what = JSON.stringify({ ...traits, sizeBytes: bytes.length, plain, rivulet });
+  const { bytes } = file;
+  const what = describe(file, plain, rivulet);
   const essence = ({ response }: Seen) => response && { status: response.status, sha256: response.sha256 };
   if (!canPeersHelp && !rivulet.seen.response && isReplacedAfterProbe(file, rivulet)) return;
-  if (!canPeersHelp) assert.deepEqual(rivulet.seen, plain.seen, what);
+  if (!canPeersHelp) assert.deepEqual(rivulet.seen.response, plain.seen.response, what);
   else if (!isDeepStrictEqual(essence(rivulet.seen), essence(plain.seen)))
     assert.deepEqual(essence(rivulet.seen), listedOf(file), what);
   if (rivulet.seen.response?.status === plain.seen.response?.status)
@@ -119,12 +136,45 @@ export function assertSame(
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
   // A download that peers completed is compared with a whole one, not with the half that failed.
   const isRescued = file.trouble === "broken" && rivulet.seen.response && !plain.seen.response;
-  const plainBytes = (isRescued ? 2 : 1) * plain.load.bytes;
+  // The browser cancels a response that fails CORS, and how much was sent by then is chance.
+  const wholeBytes = file.cors === "none" ? Math.max(bytes.length, file.changed.length) : 0;
+  const plainBytes = Math.max(wholeBytes, (isRescued ? 2 : 1) * plain.load.bytes);
   assert.ok(rivulet.load.bytes - lostBytes - roundedBytes <= 1.05 * plainBytes, `More bytes: ${what}`);
   // When peers send parts of a file, the origin gets range requests.
   const ranges = canPeersHelp ? bytes.length / PIECE_BYTES : 0;
   assert.ok(
     rivulet.load.requests.length <= plain.load.requests.length + 2 + ranges,
     `More requests: ${what}`,
+  );
+}
+
+/**
+ * A limit that docs/site.md states: a response that the Service Worker constructs has the type `basic`, also for another
+ * origin. Returns the visit with the type `cors` in its place.
+ */
+export function withCorsType(file: GeneratedFile, { seen, load }: Visit): Visit {
+  const { source } = seen;
+  const isConstructed = file.cors !== undefined && source?.type === "basic";
+  return { seen: isConstructed ? { ...seen, source: { ...source, type: "cors" } } : seen, load };
+}
+
+/** For the page's own `fetch`: if the outcome is the same, so are the response's type and URL, or the kind of error. */
+export function assertSameSource(file: GeneratedFile, plain: Visit, rivulet: Visit): void {
+  if (rivulet.seen.response?.status !== plain.seen.response?.status) return;
+  const sourceOf = ({ source, error }: Seen) => ({ source, error });
+  assert.deepEqual(sourceOf(rivulet.seen), sourceOf(plain.seen), describe(file, plain, rivulet));
+}
+
+/** The page sees exactly the same, even if peers have the file, and the CDN gets at most one more request, a small one. */
+export function assertUnchanged(file: GeneratedFile, plain: Visit, rivulet: Visit): void {
+  const what = describe(file, plain, rivulet);
+  assert.deepEqual(rivulet.seen, plain.seen, what);
+  const added = [...rivulet.load.requests];
+  for (const request of plain.load.requests)
+    if (added.includes(request)) added.splice(added.indexOf(request), 1);
+  assert.ok(added.length <= 1, `More requests: ${what}`);
+  assert.ok(
+    added.every((request) => isProbe(request) || request.startsWith("HEAD")),
+    `A large request: ${what}`,
   );
 }

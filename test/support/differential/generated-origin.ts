@@ -11,6 +11,9 @@ import type { GeneratedFile } from "./generated-site.ts";
 
 const BLOCK_BYTES = 32 * KIB;
 const SHORT_PART_BYTES = 96 * KIB;
+/** Of the manifest and the files, on a site with a CDN host. Only a date shows an edit there: CORS hides the ETag. */
+const PUBLISHED = "Mon, 01 Jan 2024 00:00:00 GMT";
+const EDITED = "Tue, 02 Jan 2024 00:00:00 GMT";
 
 /** What one file cost the origin. */
 export interface Load {
@@ -29,11 +32,16 @@ export interface OriginSpeed {
 
 export interface GeneratedOrigin {
   readonly url: string;
+  /** Another origin, which serves the same files with their `cors` headers. */
+  readonly cdnUrl: string;
   readonly server: Server;
   /** Further responses, such as pages and scripts, by path. */
   readonly others: Map<string, { readonly type: string; readonly body: string | Uint8Array }>;
-  /** Begins a visit in which the files have their troubles, and returns what each costs the origin. */
-  beginVisit(): ReadonlyMap<GeneratedFile, Load>;
+  /**
+   * Begins a visit in which the files have their troubles, and returns what each costs the origin. A response with a whole
+   * file stops halfway until `resumed` has settled.
+   */
+  beginVisit(resumed?: Promise<void>): ReadonlyMap<GeneratedFile, Load>;
   /** Ends the troubles. */
   endVisit(): void;
   close(): Promise<void>;
@@ -53,38 +61,72 @@ export async function startGeneratedOrigin(
     body: formatManifest({ base: undefined, resources }),
   });
   let loads: Map<GeneratedFile, Load> | undefined;
-  const server = createServer(async (request, response) => {
+  let resumed: Promise<void> | undefined;
+  const dates = files.some(({ cors }) => cors) ? { "last-modified": PUBLISHED } : {};
+  const respond = async (request: IncomingMessage, response: ServerResponse, isCdn: boolean) => {
     await sleep(latencyMs);
     const { pathname } = new URL(request.url ?? "", "http://origin");
     const file = files.find(({ path }) => pathname.endsWith(path));
-    if (file) return void serve({ file, load: loads?.get(file), blockMs }, request, response);
+    if (file && isCdn) response.setHeaders(new Map(Object.entries(corsHeaders(file, request))));
+    if (file) return void serve({ file, load: loads?.get(file), blockMs, resumed }, request, response);
     const other = others.get(pathname);
-    response.writeHead(other ? 200 : 404, { "content-type": other?.type ?? "text/plain" }).end(other?.body);
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
+    const head = { "content-type": other?.type ?? "text/plain", ...(pathname === "/rivulet.json" && dates) };
+    response.writeHead(other ? 200 : 404, head).end(other?.body);
+  };
+  const server = createServer((request, response) => respond(request, response, false));
+  const cdn = createServer((request, response) => respond(request, response, true));
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: await listen(server),
+    cdnUrl: await listen(cdn),
     server,
     others,
-    beginVisit() {
+    beginVisit(given) {
+      resumed = given;
       loads = new Map(
         files.map((file) => [file, { requests: [], bytes: 0, rangeBytes: 0, openResponses: 0 }]),
       );
       return loads;
     },
     endVisit() {
-      loads = undefined;
+      loads = resumed = undefined;
     },
     async close() {
-      const closed = once(server.close(), "close");
-      server.closeAllConnections();
-      await closed;
+      for (const one of [server, cdn]) {
+        const closed = once(one.close(), "close");
+        one.closeAllConnections();
+        await closed;
+      }
     },
   };
 }
 
+async function listen(server: Server): Promise<string> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** None of them allows a request header, so a preflight fails. */
+function corsHeaders({ cors = "none" }: GeneratedFile, { headers }: IncomingMessage): Record<string, string> {
+  return {
+    none: {},
+    "allow-origin": { "access-control-allow-origin": "*" },
+    exposed: { "access-control-allow-origin": "*", "access-control-expose-headers": "*" },
+    credentials: {
+      "access-control-allow-origin": headers.origin ?? "",
+      "access-control-allow-credentials": "true",
+    },
+  }[cors];
+}
+
+interface Serving {
+  readonly file: GeneratedFile;
+  readonly load: Load | undefined;
+  readonly blockMs: number;
+  readonly resumed: Promise<void> | undefined;
+}
+
 async function serve(
-  { file, load, blockMs }: { file: GeneratedFile; load: Load | undefined; blockMs: number },
+  { file, load, blockMs, resumed }: Serving,
   request: IncomingMessage,
   response: ServerResponse,
 ) {
@@ -93,7 +135,9 @@ async function serve(
   // A redirect and what it leads to count as one request.
   if (trouble === "redirect" && !url.startsWith("/moved"))
     return response.writeHead(302, { location: `/moved${url}` }).end();
-  load?.requests.push(`${method} ${headers.range ?? ""} ${headers["cache-control"] ?? ""}`.trim());
+  const parts = [method, headers.range, headers["cache-control"], headers.cookie];
+  load?.requests.push(parts.filter(Boolean).join(" "));
+  if (method === "OPTIONS") return response.writeHead(204).end();
   if (load) {
     load.openResponses++;
     response.once("close", () => load.openResponses--);
@@ -108,7 +152,10 @@ async function serve(
   if (trouble === "slow") await sleep(150);
 
   const isOther = url.replace("/moved", "") !== file.path;
-  const isChanged = /edited|longer|shorter/.test(trouble) || (trouble === "deployed" && load?.bytes !== 0);
+  const isChanged =
+    /edited|longer|shorter/.test(trouble) ||
+    (trouble === "deployed" && load?.bytes !== 0) ||
+    (trouble === "by-cookie" && headers.cookie !== undefined);
   let body = isOther || isChanged ? file.changed : file.bytes;
   const head: Record<string, string> = {
     "content-type": file.mediaType,
@@ -117,6 +164,7 @@ async function serve(
     "accept-ranges": file.ranges === "none" ? "none" : "bytes",
     "x-served-by": "generated",
   };
+  if (file.cors) head["last-modified"] = isChanged && /edited|deployed/.test(trouble) ? EDITED : PUBLISHED;
   const [, first, last] = (file.ranges !== "none" && /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? "")) || [];
   if (first !== undefined) {
     const start = Number(first);
@@ -136,7 +184,9 @@ async function serve(
   response.writeHead(first === undefined ? 200 : 206, head).flushHeaders();
   if (method === "HEAD") return response.end();
   const end = trouble === "broken" ? Math.floor(body.length / 2) : body.length;
-  for (let at = 0; at < end && !response.destroyed; at += BLOCK_BYTES) {
+  for (let at = 0; at < end; at += BLOCK_BYTES) {
+    if (resumed && first === undefined && at >= end / 2) await resumed;
+    if (response.destroyed) break;
     const block = body.subarray(at, Math.min(end, at + BLOCK_BYTES));
     if (load) load.bytes += block.length;
     if (load && headers.range) load.rangeBytes += block.length;

@@ -28,7 +28,10 @@ export interface GeneratedFile {
   readonly bytes: Uint8Array;
   /** What the origin has after a deployment. */
   readonly changed: Uint8Array;
-  readonly trouble: (typeof TROUBLES)[number];
+  /** `by-cookie`: a request with a cookie gets `changed`. */
+  readonly trouble: (typeof TROUBLES)[number] | "by-cookie";
+  /** Set if the page requests the file from the CDN host: the CORS headers that it has there. */
+  readonly cors?: "none" | "allow-origin" | "exposed" | "credentials";
   readonly isCompressed: boolean;
   readonly hasLength: boolean;
   readonly ranges: "all" | "none" | "short";
@@ -36,7 +39,10 @@ export interface GeneratedFile {
   /** The earlier visitors have loaded it. */
   readonly isHeld: boolean;
   /** What the page requests: the file, a range of it, or a URL that only looks like its own. */
-  readonly request: { readonly url: string; readonly range?: string };
+  readonly request: { readonly url: string; readonly range?: string } & Pick<
+    RequestInit,
+    "mode" | "credentials"
+  >;
 }
 
 /** The files of one site, and what its page requests. The same seed gives the same site. */
@@ -81,14 +87,18 @@ export function generateSite(seed: number, mostBytes: number): GeneratedFile[] {
 }
 
 /** Text compresses to about a third. */
-function content(random: Random, length: number, isText: boolean): Uint8Array {
+export function content(random: Random, length: number, isText: boolean): Uint8Array {
   const bytes = new Uint8Array(length);
   for (let at = 0; at < length; at++) bytes[at] = random.below(isText ? 4 : 256);
   return bytes;
 }
 
 /** It begins as the listed file does. */
-function changedVersion(bytes: Uint8Array, trouble: GeneratedFile["trouble"], random: Random): Uint8Array {
+export function changedVersion(
+  bytes: Uint8Array,
+  trouble: GeneratedFile["trouble"],
+  random: Random,
+): Uint8Array {
   if (trouble === "shorter") return bytes.slice(0, 1 + random.below(bytes.length - 1));
   const changed = new Uint8Array(bytes.length + (trouble === "longer" ? 1 + random.below(99_999) : 0));
   changed.set(bytes);
