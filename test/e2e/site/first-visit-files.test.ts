@@ -227,7 +227,7 @@ for (const [kind, options] of Object.entries({
   "has no ranges": { ranges: false },
   "is a CDN that compresses it": { compress: true, hasCdn: true },
 }))
-  fullTest(`a file comes from a peer, by one request, if the origin ${kind}`, async (t) => {
+  fullTest(`a file comes from a peer, without a second download, if the origin ${kind}`, async (t) => {
     const site = await openSite(
       t,
       "Chromium",
@@ -241,8 +241,10 @@ for (const [kind, options] of Object.entries({
     await site.holder(["/a.txt"]);
     site.stall(["/a.txt"]);
     assert.deepEqual(await seenBy(site.visit("/index.html")), plain);
-    assert.equal(site.origin.log.requests("/a.txt").length, 1);
-    assert.ok(site.origin.log.bytes("/a.txt") <= STALL_BYTES);
+    // CORS hides Content-Encoding, so only a probe tells a compressed response from another version.
+    const probes = "hasCdn" in options ? 1 : 0;
+    assert.equal(site.origin.log.requests("/a.txt").length, 1 + probes);
+    assert.ok(site.origin.log.bytes("/a.txt") <= STALL_BYTES + probes);
   });
 
 for (const [where, at, isDated] of [

@@ -8,6 +8,11 @@ export function requestedRange(header: string | null): ByteRange | undefined {
     : undefined;
 }
 
+/** CORS hides a file's length in Content-Range. But this range has one byte only if the file ends where the listed one does. */
+export function lastByteRange(sizeBytes: number): string {
+  return `bytes=${sizeBytes - 1}-${sizeBytes}`;
+}
+
 /**
  * The same response with the Content-Range that CORS has hidden. It begins where `range` does, which the hashes check. The file
  * is taken to have `sizeBytes` unless the response goes beyond that. Without a size, `range` must be open.

@@ -1,7 +1,7 @@
 import { concatBytes, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import { MAX_BYTES_PER_SECOND, neededFromPeers } from "../../client/bodies/cancelling.ts";
-import { withContentRange } from "../../client/bodies/hidden-range.ts";
+import { lastByteRange, withContentRange } from "../../client/bodies/hidden-range.ts";
 import { PieceVerifier } from "../../client/bodies/piece-verifier.ts";
 import {
   after,
@@ -74,11 +74,12 @@ class Takeover {
     while ((await this.#verify()) && !(download.hasEnded && download.copy?.byteLength === 0))
       await sleep(CHECK_EVERY_MS);
     const { hasMatched, isWrong, position } = this.#verifier;
+    // Nothing else can count or confirm another origin's response. A faster one may come from the HTTP cache.
+    const isFromCdn = head.type === "cors" && download.bytesPerSecond < MAX_BYTES_PER_SECOND;
+    if (isFromCdn) this.#count(tab);
     if (isWrong || !mayBeListed) noteBypass(request.url, "differs");
     else if (hasMatched && position === listed.sizeBytes)
-      worker.cached(this.#name, false, download.copy?.hasGap ? undefined : head.headers);
-    // Without Timing-Allow-Origin, nothing else counts these bytes.
-    if (head.type === "cors" && download.bytesPerSecond < MAX_BYTES_PER_SECOND) this.#count(tab);
+      worker.cached(this.#name, false, isFromCdn && !download.copy?.hasGap ? head.headers : undefined);
   }
 
   /** Settles when the engine continues the download, or never will. */
@@ -97,12 +98,29 @@ class Takeover {
     try {
       while (await isOpen()) {
         // A cancelled response is not in the HTTP cache, and only the Service Worker can give the next visit the stored file.
-        if (worker.isControlled && (await this.#canContinue()) && (await isOpen())) return this.#continue();
+        if (worker.isControlled && (await this.#canContinue()))
+          return (await this.#hasListedLength()) && (await isOpen()) ? this.#continue() : undefined;
         await sleep(CHECK_EVERY_MS);
       }
     } finally {
       tab.engine.prefetchFromEnd(listedUrl, false);
     }
+  }
+
+  /** Under CORS, another Content-Length may be that of a compressed form, or of another version that begins alike. */
+  async #hasListedLength(): Promise<boolean> {
+    const { head, request } = this.#download;
+    const { sizeBytes, storedBytes } = this.#listed;
+    const isUnknown = compareResponse(head, this.#listed, false) === "unknown";
+    if (head.type !== "cors" || storedBytes !== undefined || !isUnknown) return true;
+    const { url, credentials, referrer, referrerPolicy } = request;
+    const headers = { range: lastByteRange(sizeBytes) };
+    const init = { headers, credentials, referrer, referrerPolicy, cache: "no-store" } as const;
+    const probe = await fetch(marked(url), init).catch(() => undefined);
+    void probe?.body?.cancel().catch(() => undefined);
+    if (probe?.status === 206 && probe.headers.get("content-length") === "1") return true;
+    if (probe?.status === 206 || probe?.status === 416) noteBypass(url, "differs");
+    return false;
   }
 
   /** What the engine and the Service Worker know the response's bytes by. */

@@ -320,7 +320,7 @@ function recordRequest({ request: { url, headers, mode }, clientId }: FetchEvent
   const listed = manifests.find(url);
   if (listed && !heads.get(listed)?.isCached) leaders.report(listed.manifest, load);
   // A part that is not loaded may list it.
-  if (!listed && manifests.mayList(url))
+  if (!listed && (!isCrossOrigin(url) || manifests.mayList(url)))
     for (const manifest of manifests.split) leaders.report(manifest, load);
 }
 

@@ -2,6 +2,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
+import { lastByteRange } from "../../client/bodies/hidden-range.ts";
 import { isDecoded } from "../../content/decoded-files.ts";
 import { lifetimeMs } from "../../platform/origin/freshness.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
@@ -117,10 +118,8 @@ export class Validation {
     return void this.#heads.setEarly(this.#listed, Promise.resolve(this.#accept(headers)));
   }
 
-  /** CORS hides the file's length in Content-Range. But this range has one byte only if the file ends where the listed one does. */
   get #probedRange(): string {
-    const { sizeBytes } = this.#listed;
-    return this.isCrossOrigin ? `bytes=${sizeBytes - 1}-${sizeBytes}` : "bytes=0-0";
+    return this.isCrossOrigin ? lastByteRange(this.#listed.sizeBytes) : "bytes=0-0";
   }
 
   /** nginx omits Accept-Ranges from a 206. Without it, pdf.js waits for the whole file. Another origin may hide it. */
