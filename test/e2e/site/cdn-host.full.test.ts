@@ -11,7 +11,14 @@ import { bytesOf } from "#test/support/client/sample.ts";
 import { waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { records } from "../players/support/browser-storage.ts";
-import { HEAD, LARGE_BYTES, mediaOf, openPreparedSite, sharedFirefox } from "./support/first-visit.ts";
+import {
+  HEAD,
+  LARGE_BYTES,
+  mediaOf,
+  openPreparedSite,
+  sharedFirefox,
+  wasmOf,
+} from "./support/first-visit.ts";
 import { HELD, isProbe } from "./support/held-requests.ts";
 
 type Site = Awaited<ReturnType<typeof openPreparedSite>>;
@@ -88,6 +95,42 @@ test("a video that needs a cookie gets it, and the console says why it is not sh
   assert.deepEqual([probe, [...new Set(own)]], [undefined, ["session=1"]]);
   await said(site, page, "personal-request");
 });
+
+for (const [whose, name] of [
+  ["the CDN's", FILM],
+  ["a third party's", "/unlisted.mp4"],
+])
+  test(`${whose} video seeks and loops after the Service Worker was stopped`, async (t) => {
+    const film = mediaOf(t, "front.mp4");
+    const html = `${HEAD}<video src="CDN${FILM}" muted></video><video src="CDN/unlisted.mp4" muted preload="none"></video>`;
+    const site = await openPreparedSite(
+      t,
+      { "index.html": html, [FILM.slice(1)]: film },
+      { hasCdn: true, cacheControl: "no-store" },
+    );
+    site.origin.files.set("/unlisted.mp4", film);
+    site.origin.faults.set("/unlisted.mp4", { stallAfterBytes: MIB, times: 1 });
+    const page = await site.visit("/index.html");
+    await waitFor(() => page.evaluate("document.querySelector('video').readyState > 0"));
+    await page.evaluate(
+      `video = document.querySelector('[src$="${name}"]'), video.play().then(() => video.pause())`,
+    );
+    const session = await page.createCDPSession();
+    await session.send("ServiceWorker.enable");
+    const after = async (action: string, state: string) => {
+      await session.send("ServiceWorker.stopAllWorkers");
+      await page.evaluate(action);
+      assert.equal(
+        await waitFor(() => page.evaluate(`video.error?.message ?? (${state})`), { seconds: 60 }),
+        true,
+      );
+    };
+    await after("video.currentTime = 17, video.play()", "video.ended");
+    await after("video.load(), video.play()", "video.currentTime > 0.2");
+    // The Service Worker sends no request in a third party's name.
+    for (const { headers } of site.origin.log.requests("/unlisted.mp4"))
+      assert.equal(headers["sec-fetch-dest"], "video");
+  });
 
 const MODULE = `window.seen = "${"x".repeat(20_000)}".length`;
 
@@ -167,6 +210,18 @@ test("a visitor who is alone keeps a file of a CDN without an engine, and seeds 
   site.stall(["/model.bin"]);
   assert.equal(await seenBy(await site.visit("/index.html")), LARGE_BYTES);
   assert.equal(site.origin.log.requests("/model.bin").filter(({ bytes }) => bytes > 1).length, 1);
+});
+
+test("a visitor who is alone seeds a CDN's module that the browser has compiled", async (t) => {
+  const html = `${HEAD}<script>WebAssembly.compileStreaming(fetch("CDN/a.wasm")).then(() => (window.seen = true))</script>`;
+  const site = await openPreparedSite(
+    t,
+    { "index.html": html, "a.wasm": wasmOf(LARGE_BYTES) },
+    { hasCdn: true },
+  );
+  await seenBy(await site.visit("/index.html"));
+  site.stall(["/a.wasm"]);
+  assert.equal(await seenBy(await site.visit("/index.html")), true);
 });
 
 test("a visitor who is alone stores a part of a file that exceeds its quota, and seeds that", async (t) => {

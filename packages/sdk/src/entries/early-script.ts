@@ -2,12 +2,11 @@ import { attempt } from "../base/attempt.ts";
 import type { RivuletGlobal } from "../page/global.ts";
 import { deferred, within } from "../platform/timers.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
-import type { Download } from "../site/early/download.ts";
 import { watchFetches } from "../site/early/fetches.ts";
+import { KeptDownloads } from "../site/early/kept-downloads.ts";
 import { LargeFiles } from "../site/early/large-files.ts";
-import { EARLY_SCRIPT, type EarlyScript, earlyScript, type Leading } from "../site/early/link.ts";
+import { EARLY_SCRIPT, type EarlyScript, earlyScript } from "../site/early/link.ts";
 import { holdPlayers } from "../site/early/players.ts";
-import { WaitingDownloads } from "../site/early/waiting-downloads.ts";
 import { watchXhrs } from "../site/early/xhr.ts";
 
 /*
@@ -34,24 +33,17 @@ function start(dataset: DOMStringMap): void {
       void Promise.resolve(Rivulet?.controlled).then(started.resolve);
     });
 
-  let leading: Leading | undefined;
-  const waiting = new WaitingDownloads();
-  const onDownload = (download: Download) => {
-    if (!leading) return waiting.add(download);
-    void Promise.resolve(leading.takeOver?.(download))
-      .catch(() => undefined)
-      .then(() => download.close());
-  };
-  const lead = (given: Leading) => {
-    leading = given;
-    waiting.take().forEach(onDownload);
-  };
-  watchFetches({ files, patience, onDownload });
+  const downloads = new KeptDownloads();
+  watchFetches({ files, patience, onDownload: (download) => downloads.add(download) });
   watchXhrs(files);
   const { worker } = dataset;
   // Safari's players decide for themselves when to load.
   const hasPlayers = worker && !navigator.vendor.startsWith("Apple");
   const held = hasPlayers ? holdPlayers({ files, worker, patience, isFirstScript }) : undefined;
-  const link: EarlyScript = { started: started.resolve, lead, holds: (player) => held?.has(player) ?? false };
+  const link: EarlyScript = {
+    started: started.resolve,
+    lead: (leading) => downloads.lead(leading),
+    holds: (player) => held?.has(player) ?? false,
+  };
   Object.assign(window, { [EARLY_SCRIPT]: link });
 }

@@ -29,7 +29,8 @@ export function isIpfs(input: RequestInfo | URL): boolean {
 
 /** True for an absolute URL of another origin than this page's or worker's. */
 export function isCrossOrigin(url: string): boolean {
-  return globalThis.origin !== undefined && !url.startsWith(`${globalThis.origin}/`);
+  const origin = globalThis.location?.origin;
+  return origin !== undefined && !url.startsWith(`${origin}/`);
 }
 
 /** As `new URL`, but `base` may be empty, as it is where there is no page. */

@@ -167,10 +167,10 @@ export class ServiceWorkerClient {
     return bytes instanceof ArrayBuffer ? bytes : undefined;
   }
 
-  /** Whether the browser's own cache has a file that the page loaded. `headers`: of a response that had all its listed bytes. */
-  cached(url: string, isCached: boolean, headers?: Headers): void {
+  /** Whether the browser's own cache has a file that the page loaded. */
+  cached(url: string, isCached: boolean): void {
     if (isCached) this.#cached.add(url);
-    this.#post({ rivulet: "had", urls: [url], isCached, ...(headers && { headers: [...headers] }) });
+    this.#post({ rivulet: "had", urls: [url], isCached });
   }
 
   /** The store has these files of a page that the visitor may open. */

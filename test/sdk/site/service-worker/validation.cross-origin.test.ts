@@ -16,8 +16,8 @@ interface Cdn {
 
 /** A CDN that hides Content-Range, and the names of the headers of each request to it. */
 function stage(t: TestContext, { sizeBytes = SIZE, status = 206, type = "cors", headers = {} }: Cdn = {}) {
-  Object.assign(globalThis, { origin: "https://site.example" });
-  t.after(() => Reflect.deleteProperty(globalThis, "origin"));
+  Object.assign(globalThis, { location: { origin: "https://site.example" } });
+  t.after(() => Reflect.deleteProperty(globalThis, "location"));
   const sent: string[][] = [];
   t.mock.method(globalThis, "fetch", async (_: string, init: RequestInit) => {
     const own = new Headers(init.headers);
@@ -59,6 +59,17 @@ test("an exposed ETag is not sent back, and a player's first range needs no seco
   assert.ok((await revalidate()) instanceof Headers);
   assert.deepEqual(sent, [["range"], ["range"]]);
 });
+
+for (const [control, probes] of [
+  ["max-age=600", 2],
+  ["max-age=600, immutable", 1],
+] as const)
+  test(`without a visible Age, two visits send ${probes} probes for a file with ${control}`, async (t) => {
+    const { validation, sent } = stage(t, { headers: { "cache-control": control } });
+    await validation.admit();
+    await validation.admit();
+    assert.equal(sent.length, probes);
+  });
 
 test("the store's file counts for a mirror, without what the page's own host has said of it", (t) => {
   const { heads } = stage(t);

@@ -3,7 +3,7 @@ import { second } from "../../base/time.ts";
 import type { ByteRange } from "../responses/response.ts";
 
 /**
- * A cancelled response loses what is in flight and in buffers, about a megabyte on a home line. Within their deadline, peers make
+ * A cancelled response loses what is in flight and in buffers, about a megabyte on a home connection. Within their deadline, peers make
  * up for that only in a rest for which the origin needs this long.
  */
 const WORTH_CANCELLING_MS = 2.5 * second;
@@ -16,10 +16,11 @@ const NEEDED_BYTES = 8 * MIB;
 
 /**
  * The bytes that peers must have before the origin's response is cancelled; undefined if it stays, whatever they have. `rest`:
- * what it has still to send. `bytesPerSecond`: its rate, or 0 where the site trades time for savings.
+ * what it has still to send. `bytesPerSecond`: its rate, or 0 where the site trades time for savings. `url`: a query may be a signature
+ * that a second request is refused with, so peers then need all of the rest.
  */
-export function neededFromPeers(rest: ByteRange, bytesPerSecond: number): ByteRange | undefined {
+export function neededFromPeers(rest: ByteRange, bytesPerSecond: number, url: string): ByteRange | undefined {
   const restMs = ((rest.end - rest.start) * second) / bytesPerSecond;
   if (bytesPerSecond >= MAX_BYTES_PER_SECOND || !(restMs >= WORTH_CANCELLING_MS)) return undefined;
-  return { start: rest.start, end: Math.min(rest.end, rest.start + NEEDED_BYTES) };
+  return url.includes("?") ? rest : { start: rest.start, end: Math.min(rest.end, rest.start + NEEDED_BYTES) };
 }

@@ -1,10 +1,10 @@
-import { adviceOfBypass } from "../../protocol/advice/file-advice.ts";
 // What keeps a video or a file from peers, by the page's elements, its globals, its player's requests and Resource Timing.
 
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import type { Playback } from "../../client/segments/playback.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
+import { adviceOfBypass } from "../../protocol/advice/file-advice.ts";
 import {
   adapterMissing,
   adapterTooEarly,
@@ -79,7 +79,7 @@ function delayOf(script: Element | null): string | undefined {
 export function inspectRequest({ file, personalHeader, page }: Symptoms): Advice | undefined {
   const { bypassed } = pageNotes();
   if (bypassed && servedResources(page.options)(bypassed.url))
-    return adviceOfBypass(bypassed.bypass, withoutQuery(bypassed.url), origin);
+    return adviceOfBypass(bypassed.bypass, withoutQuery(bypassed.url), location.origin);
   return file && personalHeader ? personalRequest(withoutQuery(file.url), personalHeader) : undefined;
 }
 

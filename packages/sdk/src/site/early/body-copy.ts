@@ -18,13 +18,15 @@ export class BodyCopy {
 
   /** A full copy drops all that it has: peers gain more by a few long runs of pieces than by many short ones. */
   push(chunk: Uint8Array): void {
-    if (this.byteLength + chunk.byteLength > MAX_BYTES) {
-      this.#chunks = [];
-      this.start = this.end;
-      this.hasGap = true;
-    }
+    if (this.byteLength + chunk.byteLength > MAX_BYTES) this.drop();
     this.#chunks.push(chunk);
     this.end += chunk.byteLength;
+  }
+
+  drop(): void {
+    this.#chunks = [];
+    this.start = this.end;
+    this.hasGap = true;
   }
 
   /** The first bytes, which stay. */

@@ -34,6 +34,7 @@ export class Download {
   #reading: Promise<void> | undefined;
   #end: { readonly error?: unknown } | undefined;
   #endedAt: number | undefined;
+  #readAt = performance.now();
 
   /** `abort`: of the request to the origin. */
   constructor(request: Request, head: Response, abort: AbortController) {
@@ -53,6 +54,11 @@ export class Download {
     return this.#end !== undefined || this.isTakenOver;
   }
 
+  /** Since the last bytes arrived. */
+  get idleMs(): number {
+    return performance.now() - this.#readAt;
+  }
+
   /** At least this much has arrived, or will. */
   get expectedBytes(): number {
     return Math.max(this.receivedBytes, this.hasEnded ? 0 : Number(this.head.headers.get("content-length")));
@@ -64,10 +70,10 @@ export class Download {
   }
 
   /** Reads the origin's response however slowly the page does, as the browser's own buffer would. */
-  async readAhead(): Promise<void> {
+  async readAhead(maxBytes = MAX_UNREAD_BYTES): Promise<void> {
     while (this.isOpen) {
       const unreadBytes = this.#unread.reduce((sum, { byteLength }) => sum + byteLength, 0);
-      await (unreadBytes < MAX_UNREAD_BYTES ? this.#readOrigin() : sleep(READ_AHEAD_PAUSE_MS));
+      await (unreadBytes < maxBytes ? this.#readOrigin() : sleep(READ_AHEAD_PAUSE_MS));
     }
   }
 
@@ -81,6 +87,7 @@ export class Download {
 
   /** The download stays with its source, and is copied no more. */
   close(): void {
+    this.copy?.drop();
     this.copy = undefined;
   }
 
@@ -89,7 +96,8 @@ export class Download {
     const onChunk = (chunk: Uint8Array | undefined) => {
       if (this.isTakenOver) return;
       if (!chunk) return this.#endWith({});
-      this.#rate.add(chunk.byteLength, performance.now());
+      this.#readAt = performance.now();
+      this.#rate.add(chunk.byteLength, this.#readAt);
       this.#unread.push(chunk);
       this.copy?.push(chunk);
       this.receivedBytes += chunk.byteLength;
@@ -165,6 +173,7 @@ export class Download {
       pull: (controller: ReadableByteStreamController) => this.#pull(controller),
       cancel: () => {
         this.#endWith({});
+        this.#unread.length = 0;
         this.#abort.abort();
         this.#rest?.cancel();
       },

@@ -44,8 +44,13 @@ export function watchFetches(parts: FetchParts): void {
       const download = downloads.get(response);
       if (!download || download.head.bodyUsed) return compile(response, ...rest);
       // Browsers cache compiled code only for a response of their own, so that is compiled unless it gets cancelled.
+      const own = download.head.clone();
+      // Nothing else reads the download, and compiling it again needs all its bytes.
+      const reading = download.readAhead(Number.POSITIVE_INFINITY);
       try {
-        return await compile(download.head.clone(), ...rest);
+        const compiled = await compile(own, ...rest);
+        await reading;
+        return compiled;
       } catch (error) {
         if (!download.isTakenOver) throw error;
         return await compile(response, ...rest);

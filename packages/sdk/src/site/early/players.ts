@@ -60,8 +60,8 @@ export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerPa
     const announced = controlled.then(() => Promise.all(urls.map(announce)));
     if (!isHeld) return;
     void Promise.all([resultWithin(MAX_WAIT_MS, announced), patience]).then(([replies]) => {
-      if (replies?.includes("readable") && held.has(player) && needsCrossOriginAttribute())
-        loadWithCors(player);
+      const isReadable = replies?.[urls.indexOf(selectedUrl(player))] === "readable";
+      if (isReadable && held.has(player) && needsCrossOriginAttribute()) loadWithCors(player);
       held.release(player);
     });
   };
@@ -81,12 +81,19 @@ function loadWithCors(player: HTMLMediaElement): void {
   if (player.crossOrigin !== null) return;
   player.crossOrigin = "anonymous";
   const stop = new AbortController();
-  const restore = () => {
+  const restore = (earlier: readonly MutationRecord[]) => {
+    const isPagesOwn = [...earlier, ...changes.takeRecords()].some(
+      (one) => one.attributeName === "crossorigin",
+    );
     stop.abort();
-    player.removeAttribute("crossorigin");
+    changes.disconnect();
+    if (!isPagesOwn) player.removeAttribute("crossorigin");
   };
+  // The page's next source may have no CORS.
+  const changes = new MutationObserver(restore);
+  changes.observe(player, { attributeFilter: ["src", "crossorigin"], subtree: true });
   for (const type of ["loadedmetadata", "error"])
-    player.addEventListener(type, restore, { capture: true, signal: stop.signal });
+    player.addEventListener(type, () => restore([]), { capture: true, signal: stop.signal });
 }
 
 /** False for a player that has sent its request, or that sends none yet. */

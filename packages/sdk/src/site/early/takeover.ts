@@ -74,12 +74,11 @@ class Takeover {
     while ((await this.#verify()) && !(download.hasEnded && download.copy?.byteLength === 0))
       await sleep(CHECK_EVERY_MS);
     const { hasMatched, isWrong, position } = this.#verifier;
-    // Nothing else can count or confirm another origin's response. A faster one may come from the HTTP cache.
+    // Resource Timing may hide another origin's bytes. A faster response may come from the HTTP cache.
     const isFromCdn = head.type === "cors" && download.bytesPerSecond < MAX_BYTES_PER_SECOND;
-    if (isFromCdn) this.#count(tab);
+    if (isFromCdn && head.headers.has("content-length")) this.#count(tab);
     if (isWrong || !mayBeListed) noteBypass(request.url, "differs");
-    else if (hasMatched && position === listed.sizeBytes)
-      worker.cached(this.#name, false, isFromCdn && !download.copy?.hasGap ? head.headers : undefined);
+    else if (hasMatched && position === listed.sizeBytes) worker.cached(this.#name, false);
   }
 
   /** Settles when the engine continues the download, or never will. */
@@ -99,7 +98,7 @@ class Takeover {
       while (await isOpen()) {
         // A cancelled response is not in the HTTP cache, and only the Service Worker can give the next visit the stored file.
         if (worker.isControlled && (await this.#canContinue()))
-          return (await this.#hasListedLength()) && (await isOpen()) ? this.#continue() : undefined;
+          return (await this.#isConfirmed()) && (await isOpen()) ? this.#continue() : undefined;
         await sleep(CHECK_EVERY_MS);
       }
     } finally {
@@ -107,12 +106,16 @@ class Takeover {
     }
   }
 
-  /** Under CORS, another Content-Length may be that of a compressed form, or of another version that begins alike. */
-  async #hasListedLength(): Promise<boolean> {
-    const { head, request } = this.#download;
-    const { sizeBytes, storedBytes } = this.#listed;
-    const isUnknown = compareResponse(head, this.#listed, false) === "unknown";
-    if (head.type !== "cors" || storedBytes !== undefined || !isUnknown) return true;
+  /**
+   * Under CORS, another Content-Length may be that of a compressed form, or of another version that begins alike. And it is
+   * hidden whether the origin can send the ranges that peers lack. One probe shows both.
+   */
+  async #isConfirmed(): Promise<boolean> {
+    const { head, request, receivedBytes } = this.#download;
+    const { listedUrl, sizeBytes, storedBytes } = this.#listed;
+    if (head.type !== "cors" || storedBytes !== undefined) return true;
+    const availability = await this.#leading.tab.engine.availability(listedUrl, receivedBytes, sizeBytes);
+    if (availability === "all" && compareResponse(head, this.#listed, false) !== "unknown") return true;
     const { url, credentials, referrer, referrerPolicy } = request;
     const headers = { range: lastByteRange(sizeBytes) };
     const init = { headers, credentials, referrer, referrerPolicy, cache: "no-store" } as const;
@@ -143,6 +146,7 @@ class Takeover {
     return neededFromPeers(
       { start: this.#download.receivedBytes, end: this.#listed.sizeBytes },
       bytesPerSecond,
+      this.#download.request.url,
     );
   }
 

@@ -1,5 +1,6 @@
 import { sleep } from "../../platform/timers.ts";
 import { REPORT_WITHIN_MS } from "../csp.ts";
+import { backToBrowser } from "./network.ts";
 
 /**
  * The other origins that the Service Worker's CSP keeps it from. A page may load scripts or video from a host that
@@ -26,7 +27,7 @@ export class BlockedHosts {
       return await responding;
     } catch (error) {
       if (!this.has(url)) await sleep(REPORT_WITHIN_MS);
-      if (this.has(url)) return Response.redirect(url, 307);
+      if (this.has(url)) return backToBrowser(url);
       throw error;
     }
   }

@@ -161,7 +161,11 @@ export class BodySources {
    */
   #canPeersContinue(start: number, bytesPerSecond: number, first: Response | undefined): boolean {
     const { end } = this.#parts.range;
-    const needed = neededFromPeers({ start, end }, this.#leader.waitsForPeers ? 0 : bytesPerSecond);
+    const needed = neededFromPeers(
+      { start, end },
+      this.#leader.waitsForPeers ? 0 : bytesPerSecond,
+      this.#parts.request.url,
+    );
     if (!needed || !this.#leader.hasPeers || this.#validation.ignoresRanges) return false;
     if (first && this.#isConfirmed === undefined) {
       this.#isConfirmed = false;

@@ -1,6 +1,8 @@
 import { fromHex } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
+import { second } from "../../base/time.ts";
 import { loadOutline } from "../../client/manifest/outline.ts";
+import { resultWithin } from "../../platform/timers.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import type { EarlyPlayers } from "./early-players.ts";
@@ -9,6 +11,8 @@ import { fetchNetwork } from "./network.ts";
 import { type OriginHeads, type ValidatedFile, Validation } from "./validation.ts";
 
 const MAX_PLAYERS = 100;
+/** A player waits no longer for a manifest that the page is still loading. */
+const MANIFEST_WAIT_MS = second / 2;
 
 /** The size of a file that the Service Worker can serve, or why it cannot. */
 export type Admission = number | Bypass | "unlisted";
@@ -48,7 +52,8 @@ export class CrossOriginPlayers {
 
   async #probe(request: Request): Promise<Admission> {
     const { manifests, heads } = this.#parts;
-    const file = manifests.find(request.url) ?? (await this.#outlined(request.url));
+    const file =
+      manifests.find(request.url) ?? (await resultWithin(MANIFEST_WAIT_MS, this.#outlined(request.url)));
     if (!file) return "unlisted";
     return (await new Validation(request, file, heads).admit()) ?? file.sizeBytes;
   }

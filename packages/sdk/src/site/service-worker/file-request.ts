@@ -12,7 +12,7 @@ export interface FileRequest {
 export function fileRequestOf(request: Request, origin: string): FileRequest | undefined {
   const { method, mode, credentials, cache, redirect, destination, headers, url } = request;
   if (method !== "GET" || mode === "navigate" || !url.startsWith("http")) return undefined;
-  // Of another origin, a script can neither read an opaque response nor see where a range lies. Players: cross-origin-players.ts.
+  // Of another origin, a script can neither read an opaque response nor see a Content-Range. Players: cross-origin-players.ts.
   const isReadable = url.startsWith(`${origin}/`) || (mode === "cors" && !headers.has("range"));
   if (!isReadable && destination !== "video" && destination !== "audio") return undefined;
   // The engine's own request.

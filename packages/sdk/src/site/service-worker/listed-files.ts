@@ -72,7 +72,7 @@ export class KnownManifests {
     return undefined;
   }
 
-  /** Whether a URL is listed, or lies in a folder whose files a part of a manifest may list. */
+  /** Whether a URL is listed, or is in a folder whose files a part of a manifest may list. */
   mayList(url: string): boolean {
     const isInFolder = ({ isSplit, rules, folder }: KnownManifest) =>
       isSplit && [folder, ...(rules?.mirrors ?? [])].some((one) => url.startsWith(one));

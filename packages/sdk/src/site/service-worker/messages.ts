@@ -83,13 +83,7 @@ export type ToServiceWorker =
     }
   | { readonly rivulet: "listed"; readonly manifest: string; readonly catalogue: ListedFiles }
   | { readonly rivulet: "looked-up"; readonly url: string }
-  | {
-      readonly rivulet: "had";
-      readonly urls: readonly string[];
-      readonly isCached: boolean;
-      /** Of the origin's response for the one URL, if all its bytes were the listed ones. */
-      readonly headers?: [name: string, value: string][];
-    }
+  | { readonly rivulet: "had"; readonly urls: readonly string[]; readonly isCached: boolean }
   /** `page`: its URL; undefined for files that the site's owner named. */
   | { readonly rivulet: "prefetched"; readonly page: string | undefined; readonly urls: readonly string[] }
   /** The replies are described in seeding/remote-cache.ts. Earlier releases do not send these flags. */

@@ -15,6 +15,14 @@ export async function fetchFile(
   return withContentRange(await fetchNetwork(input, init), headers.get("range"), sizeBytes);
 }
 
+/**
+ * Has the browser repeat a request, which the caller must then leave to the network. A Service Worker's own `fetch` would download
+ * far ahead of a player, and is subject to its CSP.
+ */
+export function backToBrowser(url: string): Response {
+  return Response.redirect(url, 307);
+}
+
 /** Other scripts of this Service Worker get `replacement` as their `fetch`. */
 export function replaceFetch(scope: { fetch: typeof fetch }, replacement: typeof fetch): void {
   nativeFetch = scope.fetch.bind(scope);

@@ -9,6 +9,7 @@ import { PersistentMap } from "./persistent-map.ts";
 const STREAM = "stream";
 const SERVES = "serves";
 const GUARDED = "guarded";
+const SYNTHETIC = "synthetic";
 
 /**
  * Which `<video>` and `<audio>` elements the Service Worker serves. Chromium's players fail when a file's responses are
@@ -23,7 +24,8 @@ export class Players {
   /**
    * Whether the Service Worker serves a player, by page and URL. A key without a URL, always false, stands for a page that
    * was loaded before the Service Worker, whose players' first responses are unknown. The URL `STREAM` stands for a page
-   * that may play a stream, `SERVES` for one that serves its segments, and `GUARDED` for one with `authHeaders`.
+   * that may play a stream, `SERVES` for one that serves its segments, and `GUARDED` for one with `authHeaders`. A URL is
+   * followed by `SYNTHETIC` once a player has had such a response for a file on another origin.
    */
   readonly records: PersistentMap<boolean>;
 
@@ -72,6 +74,15 @@ export class Players {
 
   setGuarded(page: string): void {
     if (!this.isGuarded(page)) this.records.set(`${page} ${GUARDED}`, true);
+  }
+
+  hadSynthetic(page: string, url: string): boolean {
+    return this.records.get(`${playerKey(page, url)} ${SYNTHETIC}`) === true;
+  }
+
+  /** A request from the file's first byte is then no new player's: this one may loop, or seek back. */
+  startedSynthetic(page: string, url: string): void {
+    this.records.set(`${playerKey(page, url)} ${SYNTHETIC}`, true);
   }
 
   /** A player gets a network response. True when the player begins with it. */

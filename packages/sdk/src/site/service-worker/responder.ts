@@ -134,7 +134,7 @@ export class Responder {
     const validated = validating.catch(failure);
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
     const { heads } = this.#parts;
-    // The engine's requests would be in vain where CORS is missing.
+    // The engine's requests would fail where CORS is missing.
     const isReadable = !this.#validation.isCrossOrigin || heads.get(this.#listed)?.isConfirmed;
     const isLikely = isAvailable && isReadable && (heads.lastWasListed || this.#listed.isOptedIn);
     // The engine would download what no peer has, and the probe may yet end in the page's own request.

@@ -12,7 +12,7 @@ import type { KeepAlive } from "./keep-alive.ts";
 import { LeaderSource, type LeaderSourceParts } from "./leader-source.ts";
 import { Leaders, type Pages } from "./leaders.ts";
 import type { KnownManifests, ListedFile } from "./listed-files.ts";
-import { fetchNetwork } from "./network.ts";
+import { backToBrowser, fetchNetwork } from "./network.ts";
 import { NetworkLoads } from "./network-loads.ts";
 import { PartLookups } from "./part-lookups.ts";
 import type { PeerHistory } from "./peer-history.ts";
@@ -166,13 +166,17 @@ export class Router {
       const { response } = await this.#nextRange({ request, clientId }, wanted, sizeBytes);
       return new Response(response.body, response);
     };
-    if (!isFirstRequest(fileRequest.range)) return serve();
+    const { players } = this.#parts;
+    if (!isFirstRequest(fileRequest.range) || players.hadSynthetic(clientId, own.url)) return serve();
     const isAdmitted = typeof (await this.crossOriginPlayers.admit(clientId, request)) === "number";
     const response = isAdmitted ? await serve().catch(() => undefined) : undefined;
-    if (response?.ok) return response;
+    if (response?.ok) {
+      players.startedSynthetic(clientId, own.url);
+      return response;
+    }
     void response?.body?.cancel().catch(() => undefined);
-    this.#parts.players.startedByNetwork(clientId, fileRequest);
-    return fetchNetwork(own);
+    players.startedByNetwork(clientId, fileRequest);
+    return backToBrowser(own.url);
   }
 
   /** `sizeBytes`: of a file on another origin. */

@@ -18,7 +18,7 @@ import { KeepAlive } from "./keep-alive.ts";
 import type { ListedFile } from "./listed-files.ts";
 import type { DownloadReport, LargeFileReply, ToServiceWorker } from "./messages.ts";
 import { NativeStreams } from "./native-streams.ts";
-import { fetchNetwork } from "./network.ts";
+import { backToBrowser, fetchNetwork } from "./network.ts";
 import { NextPages } from "./next-pages.ts";
 import { PageRoutes } from "./page-routes.ts";
 import { PeerHistory } from "./peer-history.ts";
@@ -162,7 +162,7 @@ scope.addEventListener("message", (event) => {
     case "looked-up":
       return partLookups.done(message.url);
     case "had":
-      for (const url of message.urls) recordStored(manifests.find(url), message.isCached, message.headers);
+      for (const url of message.urls) recordStored(manifests.find(url), message.isCached);
       return;
     case "prefetched":
       // After a restart this message may be the first, and the manifests are still being read.
@@ -215,7 +215,9 @@ async function nameLargeFile(
   if (isPlayed && !leaders.get(manifest)) peerHistory.record(manifest, false);
   if (heldBy && isCrossOrigin(url)) {
     const admission = await crossOriginPlayers.admit(pageId, new Request(url, { referrer: heldBy }));
-    return typeof admission === "number" ? "readable" : admission;
+    if (typeof admission === "number") return "readable";
+    if (!players.hadSynthetic(pageId, url)) players.startedByNetwork(pageId, { url, range: null });
+    return admission;
   }
   const listed = blockedHosts.has(url) ? undefined : router.find({ url, range: null });
   if (!listed) return "unlisted";
@@ -250,14 +252,9 @@ function allowStorage(): void {
  * The store has a file that was loaded without the Service Worker, or that the HTTP cache does not keep. It is served
  * from the store next time, unless the HTTP cache has it.
  */
-function recordStored(listed: ListedFile | undefined, isCached: boolean, headers?: HeadersInit): void {
-  const known = listed && heads.get(listed);
-  if (!listed || (known && !isCached && (known.isCached || !headers))) return;
-  heads.record(listed, new Headers(headers), {
-    isListed: true,
-    isCached,
-    ...(headers && { isConfirmed: true }),
-  });
+function recordStored(listed: ListedFile | undefined, isCached: boolean): void {
+  if (listed && (isCached || !heads.get(listed)))
+    heads.record(listed, new Headers(), { isListed: true, isCached });
 }
 
 function recordPrefetched({ page, urls }: Extract<ToServiceWorker, { rivulet: "prefetched" }>): void {
@@ -358,7 +355,12 @@ function handle(event: FetchEvent): Promise<Response> | undefined {
       ? undefined
       : router.partLookups.wait(url, isPlayer(request));
   const waiting = isLoaded ? lookUp() : within(LOAD_TIMEOUT_MS, loaded);
-  const responding = waiting ? waiting.then(() => respond() ?? fetchNetwork(request)) : respond();
+  // Mostly a third party's video, which has woken the Service Worker. Once that has loaded, it does not wait for it again.
+  const pass = () =>
+    isLoaded && isCrossOrigin(url) && !router.manifests.mayList(url)
+      ? backToBrowser(url)
+      : fetchNetwork(request);
+  const responding = waiting ? waiting.then(() => respond() ?? pass()) : respond();
   return responding && isCrossOrigin(url) ? blockedHosts.orRedirect(url, responding) : responding;
 }
 

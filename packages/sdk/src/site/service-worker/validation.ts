@@ -65,7 +65,7 @@ export class Validation {
     if (confirmed && !this.isForced) return confirmed;
     const headers = headersOf(known);
     if (!known.isConfirmed) return this.probe();
-    if ((isFresh(known) && !this.isForced) || isPlaying) return headers;
+    if ((this.#isFresh(known) && !this.isForced) || isPlaying) return headers;
     const etag = headers.get("etag");
     // If-Modified-Since would get a 304 for the older file of a rollback.
     if (!etag || this.isCrossOrigin) return this.probe();
@@ -103,7 +103,7 @@ export class Validation {
    */
   async admit(): Promise<Bypass | "unlisted" | undefined> {
     const known = this.#heads.get(this.#listed);
-    if (known?.isConfirmed && isFresh(known)) return undefined;
+    if (known?.isConfirmed && this.#isFresh(known)) return undefined;
     const isCurrent = this.#listed.isCurrent();
     const response = await this.fetch({ range: this.#probedRange }).catch(() => undefined);
     if (!response) return "unreadable";
@@ -116,6 +116,13 @@ export class Validation {
     if (this.compare(response) !== "listed") return "differs";
     if (!(await this.confirms(response, isCurrent))) return "unlisted";
     return void this.#heads.setEarly(this.#listed, Promise.resolve(this.#accept(headers)));
+  }
+
+  /** CORS hides Age, so another origin's response may have been about to expire. */
+  #isFresh(known: OriginHead): boolean {
+    const headers = headersOf(known);
+    const isAgeKnown = !this.isCrossOrigin || headers.has("age");
+    return isFresh(known) && (isAgeKnown || /immutable/i.test(headers.get("cache-control") ?? ""));
   }
 
   get #probedRange(): string {
