@@ -148,7 +148,8 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
       const copy = document.body.appendChild(Object.assign(video.cloneNode(), { autoplay: true }));
       copy.pause();
       video.muted = true;
-      video.play().then(() => played(video)).then(() => finish(copy.paused));
+      const loaded = new Promise((resolve) => copy.addEventListener("loadedmetadata", resolve));
+      video.play().then(() => Promise.all([played(video), loaded])).then(() => finish(copy.paused));
     })`,
     body: '<video src="/film.mp4" preload="auto" loop></video>',
     file: "film.mp4",
