@@ -3,7 +3,7 @@ import { second } from "../../base/time.ts";
 import { hasRivuletName } from "../../page/service-worker-name.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import { trustedUrl } from "../../platform/trusted-url.ts";
-import { pageUrl } from "../../platform/urls.ts";
+import { isCrossOrigin, pageUrl } from "../../platform/urls.ts";
 import { BYPASSES } from "../../protocol/advice/file-advice.ts";
 import { needsCrossOriginAttribute } from "../media-urls.ts";
 import type { ToPage, ToServiceWorker } from "../service-worker/messages.ts";
@@ -50,6 +50,7 @@ export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerPa
       return;
     controlled ??= startServiceWorker(new URL(worker, pageUrl()).href).catch(() => undefined);
     const isHeld = isFirstScript && isAboutToLoad(player) && held.hold(player);
+    if (isHeld) preconnect(selectedUrl(player));
     const announce = async (url: string) => {
       const heldBy = isHeld && url === selectedUrl(player) ? location.href : undefined;
       const reply = await files.announce(url, { isPlayed: true, heldBy });
@@ -74,6 +75,17 @@ export function holdPlayers({ files, worker, patience, isFirstScript }: PlayerPa
     for (const { addedNodes } of mutations) attempt(() => addedNodes.forEach(search));
   }).observe(document, { childList: true, subtree: true });
   return held;
+}
+
+/** The player would connect to another origin now. The Service Worker's requests go there without cookies. */
+function preconnect(url: string): void {
+  if (!url || !isCrossOrigin(url)) return;
+  const link = Object.assign(document.createElement("link"), {
+    rel: "preconnect",
+    crossOrigin: "",
+    href: url,
+  });
+  document.head.appendChild(link).remove();
 }
 
 /** A player keeps the mode in which it began to load, so the attribute need not stay. */
