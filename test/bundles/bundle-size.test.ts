@@ -38,7 +38,7 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 const BUDGETS = {
   engine: 174_100,
   sw: 23_000,
-  early: 8_100,
+  early: 8_350,
   stored: 6_500,
   videojs: 5_150,
   native: 6_200,

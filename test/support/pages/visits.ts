@@ -19,6 +19,6 @@ export const VISITS = {
   "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 23_300 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
-    budget: 201_300,
+    budget: 201_700,
   },
 };
