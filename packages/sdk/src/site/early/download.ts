@@ -29,6 +29,8 @@ export class Download {
   readonly #abort: AbortController;
   readonly #rate = new ResponseRate(performance.now());
   readonly #unread: Uint8Array[] = [];
+  /** Of `receivedBytes`, those that the page has read. */
+  #passedBytes = 0;
   #origin: ReadableStreamDefaultReader<Uint8Array> | undefined;
   #rest: BodyPart | undefined;
   #reading: Promise<void> | undefined;
@@ -71,10 +73,10 @@ export class Download {
 
   /** Reads the origin's response however slowly the page does, as the browser's own buffer would. */
   async readAhead(maxBytes = MAX_UNREAD_BYTES): Promise<void> {
-    while (this.isOpen) {
-      const unreadBytes = this.#unread.reduce((sum, { byteLength }) => sum + byteLength, 0);
-      await (unreadBytes < maxBytes ? this.#readOrigin() : sleep(READ_AHEAD_PAUSE_MS));
-    }
+    while (this.isOpen)
+      await (this.receivedBytes - this.#passedBytes < maxBytes
+        ? this.#readOrigin()
+        : sleep(READ_AHEAD_PAUSE_MS));
   }
 
   /** Cancels the origin's response. `rest` has the bytes from `receivedBytes` on. */
@@ -128,7 +130,11 @@ export class Download {
   async #next(): Promise<Uint8Array | undefined> {
     while (this.#unread.length === 0 && !this.#end && !this.#rest) await this.#readOrigin();
     this.request.signal.throwIfAborted();
-    if (this.#unread.length > 0) return this.#unread.shift();
+    const chunk = this.#unread.shift();
+    if (chunk) {
+      this.#passedBytes += chunk.byteLength;
+      return chunk;
+    }
     if (this.#end && "error" in this.#end) throw this.#end.error;
     return this.#rest?.read().catch((cause: unknown) => {
       const error = new TypeError("network error", { cause });

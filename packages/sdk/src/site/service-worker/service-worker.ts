@@ -317,7 +317,7 @@ function recordRequest({ request: { url, headers, mode }, clientId }: FetchEvent
   const listed = manifests.find(url);
   if (listed && !heads.get(listed)?.isCached) leaders.report(listed.manifest, load);
   // A part that is not loaded may list it.
-  if (!listed && (!isCrossOrigin(url) || manifests.mayList(url)))
+  if (!listed && !isThirdParty(url, manifests))
     for (const manifest of manifests.split) leaders.report(manifest, load);
 }
 
@@ -351,17 +351,18 @@ function handle(event: FetchEvent): Promise<Response> | undefined {
   const { url } = request;
   const respond = () => routes.of(event.clientId).respond(event, fileRequest) ?? asStream();
   const lookUp = () =>
-    isCrossOrigin(url) && !router.manifests.mayList(url)
-      ? undefined
-      : router.partLookups.wait(url, isPlayer(request));
+    isThirdParty(url, router.manifests) ? undefined : router.partLookups.wait(url, isPlayer(request));
   const waiting = isLoaded ? lookUp() : within(LOAD_TIMEOUT_MS, loaded);
   // Mostly a third party's video, which has woken the Service Worker. Once that has loaded, it does not wait for it again.
   const pass = () =>
-    isLoaded && isCrossOrigin(url) && !router.manifests.mayList(url)
-      ? backToBrowser(url)
-      : fetchNetwork(request);
+    isLoaded && isThirdParty(url, router.manifests) ? backToBrowser(url) : fetchNetwork(request);
   const responding = waiting ? waiting.then(() => respond() ?? pass()) : respond();
   return responding && isCrossOrigin(url) ? blockedHosts.orRedirect(url, responding) : responding;
+}
+
+/** True for a URL of another origin that no known manifest can list. */
+function isThirdParty(url: string, manifests: Router["manifests"]): boolean {
+  return isCrossOrigin(url) && !manifests.mayList(url);
 }
 
 /**
