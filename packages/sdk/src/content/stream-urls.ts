@@ -11,6 +11,8 @@ export interface IgnoreRules {
   readonly ignorePath: readonly string[];
 }
 
+export const NO_RULES: IgnoreRules = { ignoreQuery: [], ignorePath: [] };
+
 /** What players add to a request: CMCD (CTA-5004), and the delivery directives of LL-HLS. */
 const OF_PLAYER = /^(CMCD$|_HLS_)/;
 

@@ -12,7 +12,7 @@ import { canonicalNames, playlistOrFolder } from "../client/segments/canonical-n
 import { hashFile } from "../client/segments/file-hashes.ts";
 import type { Playback, RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
 import { fetchAndCopy } from "../client/segments/segment-copy.ts";
-import { type GroupedSegment, TitleIndex } from "../client/segments/title-index.ts";
+import { type GroupedSegment, TitleIndex } from "../client/segments/stored/title-index.ts";
 import { withoutNumber } from "../client/segments/tracks.ts";
 import type { Account } from "../client/stats/account.ts";
 import type { WaitingPresence } from "../client/waiting-plugin.ts";

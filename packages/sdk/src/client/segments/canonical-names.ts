@@ -1,4 +1,4 @@
-import { canonicalUrl, type IgnoreRules, withoutSession } from "../../content/stream-urls.ts";
+import { canonicalUrl, type IgnoreRules, NO_RULES, withoutSession } from "../../content/stream-urls.ts";
 import { warnOfThrow } from "../../platform/console.ts";
 import type { GivenOptions } from "../options.ts";
 import type { Playback } from "./playback.ts";
@@ -21,7 +21,7 @@ export interface CanonicalNames {
 /** The names that all viewers have in common for a playlist and its segments, by the server's rules and the page's. */
 export function canonicalNames(
   playlist: string,
-  service: IgnoreRules = { ignoreQuery: [], ignorePath: [] },
+  service: IgnoreRules = NO_RULES,
   { ignoreQuery = [], ignorePath = [], mediaQuery, authHeaders, streamId }: Partial<GivenOptions> = {},
 ): CanonicalNames {
   const byPage = canonicalUrl({

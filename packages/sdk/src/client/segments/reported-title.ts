@@ -1,4 +1,4 @@
-import type { IgnoreRules } from "../../content/stream-urls.ts";
+import { NO_RULES } from "../../content/stream-urls.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import { MAX_TITLE_LENGTH } from "../../protocol/signaling/report.ts";
 import { servedResources } from "../manifest/served-resources.ts";
@@ -6,8 +6,6 @@ import type { CheckedOptions } from "../options.ts";
 import { titleExclusion } from "./exclusions.ts";
 import type { ServiceOffer } from "./service-offer.ts";
 import { StreamNames } from "./stream-names.ts";
-
-const NO_RULES: IgnoreRules = { ignoreQuery: [], ignorePath: [] };
 
 /**
  * A video's name in reports: the one under which its viewers meet. A query may hold a login, and is left out. Empty for an

@@ -1,10 +1,11 @@
-import { placeOf, type SegmentPlace } from "../../content/segment-query.ts";
+import type { SegmentPlace } from "../../content/segment-query.ts";
 import { canonicalUrl, type IgnoreRules, withoutSession } from "../../content/stream-urls.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { CheckedOptions } from "../options.ts";
 import { segmentUrl } from "./byte-ranges.ts";
 import { canonicalNames, hasOwnTokens } from "./canonical-names.ts";
 import { keyOfSegment, type PlayedSegment } from "./played-segment.ts";
+import { placeAtService } from "./stored/placement.ts";
 import { suggestRules } from "./token-hint.ts";
 
 /** The names of a title and its segments, by the rules of the signaling server and of the page. */
@@ -15,6 +16,7 @@ export class StreamNames {
   readonly ownTitle: string | undefined;
   /** The same for all viewers' URLs of one segment. */
   readonly canonical: (url: string) => string;
+  readonly #service: IgnoreRules;
   readonly #atService: (url: string) => string;
   readonly #byService: (url: string) => string;
 
@@ -23,6 +25,7 @@ export class StreamNames {
     const byService = canonicalUrl(service);
     const { title, ownTitle, canonical } = canonicalNames(playlist, service, options);
     this.canonical = canonical;
+    this.#service = service;
     this.#byService = byService;
     // With `match`, a signature may select the bytes.
     this.#atService = mediaQuery === "match" ? keyOf : byService;
@@ -45,9 +48,8 @@ export class StreamNames {
     return [keyOfSegment(segment), isLive ? this.pushedAs(segment) : this.pathOf(segment)];
   }
 
-  /** Where the service's download budget counts a segment. */
-  placeOf({ url, range }: PlayedSegment): SegmentPlace {
-    return placeOf(withoutSession(this.#byService(url)), range?.start);
+  placeOf(segment: PlayedSegment): SegmentPlace {
+    return placeAtService(segment, this.#service);
   }
 
   /** False where `mediaQuery: "match"` demands a part of the URL that the service drops. */

@@ -4,19 +4,18 @@ import { toHex } from "../../base/bytes.ts";
 import { plainGet } from "../../client/http.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { mayStore } from "../../client/policy/may-store.ts";
-import { rangeAt, segmentUrl } from "../../client/segments/byte-ranges.ts";
+import { rangeAt } from "../../client/segments/byte-ranges.ts";
 import { fileOf, hashPieces } from "../../client/segments/file-hashes.ts";
+import type { RivuletRequestInit } from "../../client/segments/playback.ts";
 import {
   hashUrl,
-  latestExpiry,
   MAX_PAUSE_MS,
   storableHeaders,
   updatedEntry,
-} from "../../client/segments/index-entry.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+} from "../../client/segments/stored/index-entry.ts";
+import { placeSegment } from "../../client/segments/stored/placement.ts";
 import { MIN_PIECE_BYTES } from "../../content/limits.ts";
-import { placeOf } from "../../content/segment-query.ts";
-import { withoutPlayerParameters } from "../../content/stream-urls.ts";
+import { NO_RULES, withoutPlayerParameters } from "../../content/stream-urls.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { sha256 } from "../../platform/crypto.ts";
 import { canReadHttpCache } from "../../platform/origin/http-cache.ts";
@@ -65,33 +64,35 @@ export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms
     const viewing = loadedAt - last.loadedAt > MAX_PAUSE_MS ? Math.random() : last.viewing;
     last = { viewing, loadedAt };
     const { playback, request, offset } = details;
-    const { title, canonical, service, isExcluded } = swarms.listingOf(url, playback);
+    const names = swarms.listingOf(url, playback);
+    const { service, isExcluded } = names;
     const range = rangeAt(offset, sizeBytes);
     const headers = storableHeaders(url, details);
     const isPlain = plainGet(url, { ...request, playback } as RivuletRequestInit, url);
     // A manifest lists whole files.
     if (isExcluded || !headers || !isPlain || (range && !service) || sizeBytes <= SMALL_RESOURCE_BYTES)
       return undefined;
-    const key = segmentUrl(canonical(url), range);
-    const isStored = key !== url || !canReadHttpCache(url);
-    if (isStored && !reserve(title, sizeBytes)) return undefined;
     const pieces = await hashPieces(body, MIN_PIECE_BYTES, sha256);
     const file = await fileOf({ sizeBytes, pieces }, sha256);
-    const urlHash = await hashUrl({ url: withoutPlayerParameters(url), range }, sha256);
+    const segment = { url: withoutPlayerParameters(url), range };
+    const urlHash = await hashUrl(segment, sha256);
+    const placed = placeSegment(
+      segment,
+      {
+        file,
+        headers,
+        lastModified: headers.get("last-modified"),
+        responseUrl: url,
+        mayCopy: true,
+        ageMs: performance.now() - loadedAt,
+      },
+      { names, service: service ?? NO_RULES, canReadHttpCache },
+    );
+    const isStored = placed.keptIn !== "http-cache";
+    if (isStored && !reserve(names.title, sizeBytes)) return undefined;
     if (isStored) await writer.put(SEGMENT + toHex(file.root), body);
     if (service && mayStore(options) && !page.signal.aborted)
-      await addToIndex({
-        key,
-        urlHash,
-        title,
-        viewing,
-        file,
-        place: placeOf(canonical(url), offset),
-        loadedAt: Date.now(),
-        freshUntil: latestExpiry(headers) - (performance.now() - loadedAt),
-        lastModified: headers.get("last-modified"),
-        keptIn: isStored ? "both" : "http-cache",
-      });
+      await addToIndex({ ...placed, urlHash, viewing, loadedAt: Date.now() });
     return { pieces, isStored };
   };
 }

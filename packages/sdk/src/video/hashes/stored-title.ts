@@ -1,10 +1,13 @@
 import type { PlainGet } from "../../client/http.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
-import { parseSegmentUrl } from "../../client/segments/byte-ranges.ts";
-import { latestExpiry, type SegmentVersion } from "../../client/segments/index-entry.ts";
 import type { PlayedSegment } from "../../client/segments/played-segment.ts";
-import type { StreamNames } from "../../client/segments/stream-names.ts";
-import { type LastingIndex, type Reuse, TitleIndex } from "../../client/segments/title-index.ts";
+import {
+  canReadCached,
+  placeSegment,
+  type ReceivedSegment,
+  type SegmentWriter,
+} from "../../client/segments/stored/placement.ts";
+import { type LastingIndex, type Reuse, TitleIndex } from "../../client/segments/stored/title-index.ts";
 import type { SegmentPlace } from "../../content/segment-query.ts";
 import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import { EarlierTracks } from "./earlier-tracks.ts";
@@ -14,33 +17,32 @@ import type { StreamParts } from "./stream-parts.ts";
 /** Of a track that earlier pages have loaded, the latest are offered to peers. The engine holds 1,000 segments of a title. */
 const MAX_EARLIER = 900;
 
-interface StoredTitleParts extends StreamParts {
-  readonly names: StreamNames;
+interface StoredTitleParts extends StreamParts, Pick<SegmentWriter, "names" | "service"> {
   readonly segments: Pick<ListedSegments, "keep">;
   readonly isLive: boolean;
   readonly lasting: LastingIndex | undefined;
 }
 
-interface Received extends SegmentVersion {
-  /** See `storableHeaders`. */
+interface Received extends Omit<ReceivedSegment, "headers" | "mayCopy" | "ageMs"> {
+  /** Undefined for a segment that may not be stored. */
   readonly headers: Headers | undefined;
-  /** The URL of the origin response that had all of it, which the HTTP cache may keep. */
-  readonly responseUrl: string | undefined;
   /** The engine has its bytes, in memory or in the store. */
   readonly hasBytes: boolean;
   /** See `KeptDetails`. */
   readonly ageMs?: number | undefined;
 }
 
-/** Decides where the segments of one title are kept, and which of those on disk are offered to peers. */
+/** Keeps the segments of one title, and decides which of those on disk are offered to peers. */
 export class StoredTitle {
   readonly index: TitleIndex;
   readonly #parts: StoredTitleParts;
+  readonly #writer: SegmentWriter;
   readonly #closed = new AbortController();
   readonly #earlier: Promise<EarlierTracks<IndexedSegment>>;
 
   constructor(parts: StoredTitleParts) {
     this.#parts = parts;
+    this.#writer = { ...parts, canReadHttpCache: parts.environment.canReadHttpCache };
     this.index = new TitleIndex({ ...parts, hasher: parts.sources.hasher, signal: this.#closed.signal });
     this.#earlier = this.index.earlier.then((entries) => new EarlierTracks(entries));
   }
@@ -54,22 +56,16 @@ export class StoredTitle {
   }
 
   /** Resolves with true if peers can get the segment from disk. */
-  async keep(
-    segment: PlayedSegment,
-    { headers, responseUrl, hasBytes, ageMs = 0, ...version }: Received,
-  ): Promise<boolean> {
-    const { names, isLive } = this.#parts;
+  async keep(segment: PlayedSegment, received: Received): Promise<boolean> {
+    const { headers, responseUrl, hasBytes, ageMs = 0 } = received;
     // A live stream may use its names in turn, and peers need it only while it is in memory.
-    if (!headers || (isLive && responseUrl)) return false;
-    const key = this.index.keyOf(segment);
-    const isReadable = responseUrl === key && this.#canReadCached(key);
-    const needsCopy = !isReadable && hasBytes && maySeed(this.#parts);
-    const keptIn = !responseUrl ? "store" : needsCopy ? "both" : "http-cache";
-    const place = names.placeOf(segment);
-    void this.index.add(segment, { ...version, place, keptIn, freshUntil: latestExpiry(headers) - ageMs });
-    if (keptIn === "http-cache" && !isReadable) return false;
-    await this.#offer([{ key, keptIn, file: version.file }], true);
-    return true;
+    if (!headers || (this.#parts.isLive && responseUrl)) return false;
+    const mayCopy = hasBytes && maySeed(this.#parts);
+    const placed = placeSegment(segment, { ...received, headers, mayCopy, ageMs }, this.#writer);
+    void this.index.add(segment, placed);
+    // The HTTP cache has it under the response's URL.
+    if (placed.keptIn === "http-cache" && responseUrl !== placed.key) return false;
+    return (await this.#offer([placed], true)).length > 0;
   }
 
   /** This page's user may play a segment. Offers what earlier pages have stored of its track, and resolves with that. */
@@ -92,14 +88,9 @@ export class StoredTitle {
   ): Promise<Entry[]> {
     const readable = entries
       .map((entry) => ({ ...entry, cachedUrl: entry.keptIn === "http-cache" ? entry.key : undefined }))
-      .filter(({ cachedUrl }) => !cachedUrl || this.#canReadCached(cachedUrl))
+      .filter(({ cachedUrl }) => !cachedUrl || canReadCached(cachedUrl, this.#writer))
       .slice(-MAX_EARLIER);
     if (readable.length > 0) await this.#parts.segments.keep(readable, save);
     return readable;
-  }
-
-  /** `only-if-cached` does not find byte ranges. */
-  #canReadCached(key: string): boolean {
-    return !parseSegmentUrl(key).range && this.#parts.environment.canReadHttpCache?.(key) === true;
   }
 }

@@ -8,7 +8,7 @@ import type { Hooks, SegmentServer } from "../../client/plugin.ts";
 import { playlistOrFolder } from "../../client/segments/canonical-names.ts";
 import { type IsExcluded, titleExclusion } from "../../client/segments/exclusions.ts";
 import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
-import type { LastingIndex } from "../../client/segments/title-index.ts";
+import type { LastingIndex } from "../../client/segments/stored/title-index.ts";
 import { notListed, UnlistedCount } from "../../client/segments/unlisted.ts";
 import { placeOf } from "../../content/segment-query.ts";
 import { within } from "../../platform/timers.ts";

@@ -1,15 +1,16 @@
-import { sequence } from "../../base/concurrency.ts";
-import { dropOldest } from "../../base/drop-oldest.ts";
-import { minute, second } from "../../base/time.ts";
-import type { Hasher } from "../../engine/ports.ts";
-import type { IndexedSegment, SegmentIndex } from "../../platform/store/segment-index.ts";
-import { within } from "../../platform/timers.ts";
-import type { PlainGet } from "../http.ts";
-import type { PageStorage } from "../page-storage.ts";
-import { parseSegmentUrl, segmentUrl } from "./byte-ranges.ts";
-import type { CanonicalNames } from "./canonical-names.ts";
+import { sequence } from "../../../base/concurrency.ts";
+import { dropOldest } from "../../../base/drop-oldest.ts";
+import { minute, second } from "../../../base/time.ts";
+import type { Hasher } from "../../../engine/ports.ts";
+import type { IndexedSegment, SegmentIndex } from "../../../platform/store/segment-index.ts";
+import { within } from "../../../platform/timers.ts";
+import type { PlainGet } from "../../http.ts";
+import type { PageStorage } from "../../page-storage.ts";
+import { parseSegmentUrl } from "../byte-ranges.ts";
+import type { CanonicalNames } from "../canonical-names.ts";
+import type { PlayedSegment, SegmentAddress } from "../played-segment.ts";
 import { hashUrl, isSameVersion, MAX_PAUSE_MS, type SegmentVersion, updatedEntry } from "./index-entry.ts";
-import { idOfSegment, type PlayedSegment, type SegmentAddress } from "./played-segment.ts";
+import { indexKeyOf, type PlacedSegment } from "./placement.ts";
 
 const MAX_SEGMENTS = 4096;
 /** Memory holds no more of a live stream. */
@@ -83,7 +84,7 @@ export class TitleIndex {
     segment: GroupedSegment,
     { playback, init }: Pick<PlainGet, "playback" | "init">,
   ): Promise<Reuse | undefined> {
-    const key = this.keyOf(segment);
+    const key = this.#keyOf(segment);
     this.#noteUse();
     await this.#loading;
     if (!this.#entries.has(key)) return Date.now() < this.#releasedUntil ? { by: "service" } : undefined;
@@ -121,7 +122,7 @@ export class TitleIndex {
   ): Promise<boolean> {
     let isSame = false;
     await this.#serially(async () => {
-      const entry = this.#entries.get(this.keyOf(segment));
+      const entry = this.#entries.get(this.#keyOf(segment));
       if (!entry || entry.isOutdated) return;
       isSame = isSameVersion(entry, await versionOf());
       if (!isSame) this.#discard();
@@ -130,24 +131,12 @@ export class TitleIndex {
     return isSame;
   }
 
-  add(
-    segment: GroupedSegment,
-    given: SegmentVersion & Pick<IndexedSegment, "place" | "freshUntil" | "keptIn">,
-  ): Promise<void> {
-    const { names, hasher } = this.#parts;
-    const key = this.keyOf(segment);
+  add(segment: GroupedSegment, placed: PlacedSegment): Promise<void> {
     return this.#serially(async () => {
-      const urlHash = await hashUrl(segment, hasher);
-      const known = this.#entries.get(key);
-      if (known && !known.isOutdated && !isSameVersion(known, given)) this.#discard();
-      const loaded = {
-        ...given,
-        key,
-        urlHash,
-        title: names.title,
-        viewing: this.#viewing,
-        loadedAt: Date.now(),
-      };
+      const urlHash = await hashUrl(segment, this.#parts.hasher);
+      const known = this.#entries.get(placed.key);
+      if (known && !known.isOutdated && !isSameVersion(known, placed)) this.#discard();
+      const loaded = { ...placed, urlHash, viewing: this.#viewing, loadedAt: Date.now() };
       const entry = updatedEntry(known, loaded);
       this.#put(entry);
       this.#confirmed.add(scopeOf(loaded, segment));
@@ -163,9 +152,8 @@ export class TitleIndex {
     return this.#serially(async () => this.#discard());
   }
 
-  /** See `IndexedSegment.key`. */
-  keyOf(segment: SegmentAddress): string {
-    return idOfSegment(segmentUrl(this.#parts.names.canonical(segment.url), segment.range), segment);
+  #keyOf(segment: SegmentAddress): string {
+    return indexKeyOf(segment, this.#parts.names);
   }
 
   get #writable(): LastingIndex | undefined {
@@ -225,7 +213,7 @@ export class TitleIndex {
   async #migrated({ cachedAs, ...entry }: IndexedSegment & { cachedAs?: unknown }): Promise<IndexedSegment> {
     const segment = parseSegmentUrl(entry.key);
     const urlHash = await hashUrl(segment, this.#parts.hasher);
-    return { ...entry, key: this.keyOf(segment), urlHash, keptIn: cachedAs ? "http-cache" : "store" };
+    return { ...entry, key: this.#keyOf(segment), urlHash, keptIn: cachedAs ? "http-cache" : "store" };
   }
 }
 

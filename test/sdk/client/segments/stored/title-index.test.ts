@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { minute } from "#sdk/base/time.ts";
 import { canonicalNames } from "#sdk/client/segments/canonical-names.ts";
 import { hashFile } from "#sdk/client/segments/file-hashes.ts";
-import { TitleIndex } from "#sdk/client/segments/title-index.ts";
+import { indexKeyOf } from "#sdk/client/segments/stored/placement.ts";
+import { TitleIndex } from "#sdk/client/segments/stored/title-index.ts";
 import { placeOf } from "#sdk/content/segment-query.ts";
 import { sha256 } from "#sdk/platform/crypto.ts";
 import { memorySegmentIndex } from "#test/support/client/memory-segment-index.ts";
@@ -22,15 +23,20 @@ function openBrowser() {
   return ({ bytes = "first", lastModified = "Monday", signal = new AbortController().signal } = {}) => {
     const index = new TitleIndex({ names, hasher: sha256, lasting, signal });
     const versionOf = async (name: string) => ({ file: await hashFile(Buffer.from(bytes + name), sha256) });
-    const details = () => ({ place: placeOf(names.title), freshUntil: Date.now() + 10 * minute });
+    const details = (name: string) => ({
+      key: indexKeyOf(segmentOf(name), names),
+      title: names.title,
+      place: placeOf(names.title),
+      freshUntil: Date.now() + 10 * minute,
+    });
     return {
       async fromOrigin(name: string, ageMs = 0) {
         const version = { ...(await versionOf(name)), lastModified };
         await index.compare(segmentOf(name), async () => version, ageMs);
-        await index.add(segmentOf(name), { ...version, ...details(), keptIn: "both" });
+        await index.add(segmentOf(name), { ...version, ...details(name), keptIn: "both" });
       },
       async fromPeer(name: string) {
-        await index.add(segmentOf(name), { ...(await versionOf(name)), ...details(), keptIn: "store" });
+        await index.add(segmentOf(name), { ...(await versionOf(name)), ...details(name), keptIn: "store" });
       },
       source: async (name: string, dueInMs = 1000) =>
         (await index.request(segmentOf(name), { playback: { dueInMs } }))?.by,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { latestExpiry, storableHeaders } from "#sdk/client/segments/index-entry.ts";
+import { latestExpiry, storableHeaders } from "#sdk/client/segments/stored/index-entry.ts";
 
 const NOW = Date.UTC(2027, 0, 1);
 const at = (seconds: number) => new Date(NOW + seconds * 1000).toUTCString();

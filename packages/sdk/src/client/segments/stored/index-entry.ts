@@ -1,10 +1,10 @@
-import { equalBytes, toHex } from "../../base/bytes.ts";
-import { minute, second } from "../../base/time.ts";
-import type { Hasher } from "../../engine/ports.ts";
-import { lifetimeMs } from "../../platform/origin/freshness.ts";
-import type { IndexedSegment } from "../../platform/store/segment-index.ts";
-import type { SegmentDetails } from "./playback.ts";
-import { keyOfSegment, type SegmentAddress } from "./played-segment.ts";
+import { equalBytes, toHex } from "../../../base/bytes.ts";
+import { minute, second } from "../../../base/time.ts";
+import type { Hasher } from "../../../engine/ports.ts";
+import { lifetimeMs } from "../../../platform/origin/freshness.ts";
+import type { IndexedSegment } from "../../../platform/store/segment-index.ts";
+import type { SegmentDetails } from "../playback.ts";
+import { keyOfSegment, type SegmentAddress } from "../played-segment.ts";
 
 /** A longer pause ends a viewing, and the evidence that its title is unchanged. */
 export const MAX_PAUSE_MS = 2 * minute;

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { canonicalNames } from "#sdk/client/segments/canonical-names.ts";
+import { placeSegment, type ReceivedSegment } from "#sdk/client/segments/stored/placement.ts";
+import { NO_RULES } from "#sdk/content/stream-urls.ts";
+
+const SITE = "https://site.example";
+const WRITER = {
+  names: canonicalNames(`${SITE}/index.m3u8`, NO_RULES, { ignoreQuery: ["v"] }),
+  service: NO_RULES,
+  canReadHttpCache: (url: string) => url.startsWith(SITE),
+};
+
+function place(url: string, given: Partial<ReceivedSegment> = {}, range?: { start: number; end: number }) {
+  const received = { headers: new Headers(), responseUrl: url, mayCopy: true, ageMs: 0, ...given };
+  return placeSegment({ url, range }, received as ReceivedSegment, WRITER);
+}
+
+test("the store gets what peers have sent, and a copy of what the HTTP cache does not give back", () => {
+  const placed = {
+    readable: place(`${SITE}/1.ts`),
+    fromPeer: place(`${SITE}/1.ts`, { responseUrl: undefined }),
+    onCdn: place("https://cdn.example/1.ts"),
+    signed: place(`${SITE}/1.ts?token=secret`),
+    range: place(`${SITE}/all.mp4`, {}, { start: 0, end: 10 }),
+    notSeeded: place("https://cdn.example/1.ts", { mayCopy: false }),
+  };
+  assert.deepEqual(
+    Object.values(placed).map(({ keptIn }) => keptIn),
+    ["http-cache", "store", "both", "both", "both", "http-cache"],
+  );
+});
+
+test("the key follows the page's rules, and the service's place only the service's", () => {
+  const { key, place: at } = place(`${SITE}/1.ts?v=2&token=secret`);
+  assert.deepEqual([key, at.folder + at.file], [`${SITE}/1.ts`, `${SITE}/1.ts?v=2`]);
+});
