@@ -20,7 +20,7 @@ const MAX_INLINE_MEMBERS = 6;
 
 /** Members of `Rivulet` for its own scripts and player integrations. They are only named. */
 const PLUMBING =
-  /^(authHeaders|availability|bypassed|catalogue|had|keep|measured|needManifest|pausePrefetch|prefetchFor|unsaved|used)$/;
+  /^(authHeaders|availability|bypassed|catalogue|had|keep|measured|needManifest|pausePrefetch|prefetchFor|seedTrack|unsaved|used)$/;
 
 /** Functions, then a section for each type whose members have comments, then the other types. */
 export function described(declarations: readonly Named[]): string[] {

@@ -71,6 +71,8 @@ export interface SegmentServer {
   /** Undefined for what the player has to fetch itself. The page's manifests have had their time to load. */
   fetch(request: PlainGet & { readonly playback: Playback }): Promise<Response | undefined>;
   keep(segment: LoadedSegment): Promise<void>;
+  /** See `Rivulet.seedTrack`. */
+  seed(url: string, playback: Playback | undefined): Promise<void>;
   /** True for a stream that has hashes of its own, or may soon. A URL of the page's manifests then resembles it by chance. */
   isDiscovered(url: string, playback: Playback): boolean;
 }

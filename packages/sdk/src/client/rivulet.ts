@@ -30,7 +30,7 @@ import { QualityLog } from "./quality/quality-log.ts";
 import type { QualityStats } from "./quality/quality-stats.ts";
 import type { Availability } from "./responses/adoption.ts";
 import { handOver, isForHandOver, ownRequest } from "./segments/hand-over.ts";
-import type { Line, RivuletRequestInit, SegmentDetails } from "./segments/playback.ts";
+import type { KeptDetails, Line, Playback, RivuletRequestInit, SegmentDetails } from "./segments/playback.ts";
 import { WaitingSegments } from "./segments/waiting-segments.ts";
 import type { Session } from "./session.ts";
 import { waitForSetup } from "./setup-wait.ts";
@@ -316,12 +316,22 @@ export abstract class Rivulet {
    * Never rejects.
    */
   async keep(url: string, bytes: Uint8Array, details: SegmentDetails = {}): Promise<void> {
+    // This is how the scripts and tabs of 0.5.0 call `seedTrack`.
+    if (bytes.byteLength === 0 && !(details as KeptDetails).hashed)
+      return this.seedTrack(url, details.playback);
     const href = this.#absolute(url);
     if (href && this.authHeaders) this.#logins.noteEarlier(href, details.request, this.authHeaders);
     if (this.state === "starting" && !(await this.#waiting.hold(this.ready)))
       return this.#countUnlisted(bytes.byteLength, "too-early");
     // Only `destroy` makes it fail.
     if (href) await this.#session?.keep({ ...details, url: href, bytes }).catch(() => undefined);
+  }
+
+  /** Seeds what is stored of the track of a segment that the player has got. Never rejects. */
+  async seedTrack(url: string, playback: Playback | undefined): Promise<void> {
+    const href = this.#absolute(url);
+    if (this.state === "starting") await this.ready.catch(() => undefined);
+    if (href) await this.#session?.seedTrack(href, playback).catch(() => undefined);
   }
 
   /** Counts the bytes of a segment that a player loaded itself, and that peers cannot serve. */

@@ -16,7 +16,7 @@ import type { PluginHost } from "./plugin-host.ts";
 import { type Sharing, sharingOf } from "./policy/sharing.ts";
 import { SignalingTimeoutWatch } from "./reachability/unreachable.ts";
 import { OpenStreams } from "./responses/response.ts";
-import type { Line, LoadedSegment } from "./segments/playback.ts";
+import type { Line, LoadedSegment, Playback } from "./segments/playback.ts";
 import type { SessionParts } from "./session-parts.ts";
 import { afterSetup, waitForSetup } from "./setup-wait.ts";
 import { OriginLedger } from "./stats/ledger.ts";
@@ -157,6 +157,12 @@ export class Session implements PluginSession {
       this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
     await this.segments.keep(segment);
     if (!segment.isCounted) await this.ledger.counted();
+  }
+
+  /** See `Rivulet.seedTrack`. */
+  seedTrack(url: string, playback: Playback | undefined): Promise<void> {
+    this.#played(playback?.playlist, url);
+    return this.segments.seed(url, playback);
   }
 
   pausePrefetch(playlist: string | undefined): void {

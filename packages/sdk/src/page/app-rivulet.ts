@@ -5,7 +5,7 @@ import type { GivenOptions, SearchOptions } from "../client/options.ts";
 import type { QualityStats } from "../client/quality/quality-stats.ts";
 import type { Availability } from "../client/responses/adoption.ts";
 import type { Rivulet } from "../client/rivulet.ts";
-import type { RivuletRequestInit } from "../client/segments/playback.ts";
+import type { Playback, RivuletRequestInit } from "../client/segments/playback.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 import { type AppLoader, AppVisit } from "./app-visit.ts";
 import { isPlain } from "./plain-options.ts";
@@ -86,6 +86,10 @@ export class AppRivulet extends SharedRivulet implements Pick<Rivulet, keyof Riv
 
   async adopt(url: string, bytes: Uint8Array, offset?: number): Promise<number> {
     return this.#engine?.adopt(url, bytes, offset) ?? 0;
+  }
+
+  async seedTrack(url: string, playback: Playback | undefined): Promise<void> {
+    this.#onceStarted((engine) => engine.seedTrack(url, playback));
   }
 
   measured(period: QualityStats): void {

@@ -32,14 +32,16 @@ export { VERSION as version } from "../base/version.ts";
 /** A busy disk delays a segment's bytes by no more than this. */
 const READ_MS = 1000;
 const MAX_TITLES = 8;
+const MAX_TRACKS = 16 * MAX_TITLES;
 
 /** See `Visit`. */
 interface StoredVisit {
   readonly options: GivenOptions;
   readonly page: { readonly signal: AbortSignal };
   readonly account: Account;
-  readonly held: Pick<HeldSegments, "latest" | "add">;
+  readonly held: Pick<HeldSegments, "latest">;
   readonly waiting: { readonly presence: Pick<WaitingPresence, "welcome"> } | undefined;
+  storedTracks: Map<string, readonly [url: string, Playback | undefined]> | undefined;
   onHeld: (() => void) | undefined;
   stored: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void;
@@ -62,7 +64,6 @@ class StoredReader {
   readonly #lasting = { index: openSegmentIndex(), storage: pageStorage };
   readonly #titles = new Map<string, TitleIndex>();
   readonly #compared = new WeakSet<HeldSegment>();
-  readonly #servedTracks = new Set<string>();
   #service: ManifestServiceInfo | undefined;
 
   constructor(visit: StoredVisit) {
@@ -90,10 +91,8 @@ class StoredReader {
     const response = await readSegment(reuse.entry.file, url);
     if (!response) return undefined;
     visit.account.add("storeBytes", reuse.entry.file.sizeBytes);
-    // An engine that comes later then seeds the track.
-    if (!this.#servedTracks.has(withoutNumber(url)))
-      visit.held.add(url, new Uint8Array(), { playback, isCounted: true });
-    this.#servedTracks.add(withoutNumber(url));
+    visit.storedTracks ??= new Map();
+    dropOldest(visit.storedTracks.set(withoutNumber(url), [url, playback]), MAX_TRACKS);
     visit.onHeld?.();
     return range ? asRange(response, url, range) : response;
   }

@@ -1,7 +1,7 @@
 import type { GivenOptions } from "../client/options.ts";
 import { EarlyMedia } from "../client/quality/early-media.ts";
 import type { QualityReader } from "../client/quality/page-quality.ts";
-import type { RivuletRequestInit } from "../client/segments/playback.ts";
+import type { Playback, RivuletRequestInit } from "../client/segments/playback.ts";
 import { Account } from "../client/stats/account.ts";
 import { type RivuletStats, statsOf } from "../client/stats/statistics.ts";
 import type { WaitingPlugin } from "../client/waiting-plugin.ts";
@@ -31,6 +31,8 @@ export class VisitState {
   declare waiting: WaitingPage | undefined;
   /** Set where an earlier page has stored segments; see `TabEnvironment`. */
   declare stored: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
+  /** By track, a segment that `stored` has served. An engine then seeds the track. */
+  declare storedTracks: Map<string, readonly [url: string, Playback | undefined]> | undefined;
   /** Called after a segment was held. */
   declare onHeld: (() => void) | undefined;
   /** The instance's listeners, and its end. */

@@ -9,7 +9,7 @@ test("a new engine hears of one segment of each track, for the last eight titles
   for (let title = 0; title < 9; title++) play(title, "v720-1.m4s");
   for (const name of ["v720-2.m4s?token=1", "v480-3.m4s", "audio/1.m4s", "audio/2.m4s"]) play(8, name);
   const kept: string[] = [];
-  titles.sendTo({ keep: (url: string) => kept.push(new URL(url).pathname) } as never);
+  titles.sendTo({ seedTrack: (url: string) => kept.push(new URL(url).pathname) } as never);
   assert.deepEqual(kept, [
     ...[1, 2, 3, 4, 5, 6, 7].map((title) => `/${title}/v720-1.m4s`),
     "/8/v720-2.m4s",

@@ -65,7 +65,7 @@ export interface KeptDetails extends SegmentDetails {
   readonly isCounted?: boolean;
   /** How long ago the player got it, if the page has held it since. */
   readonly ageMs?: number;
-  /** It comes without its bytes, which are on disk. Without these either, only its track is seeded. */
+  /** It comes without its bytes, which are on disk. */
   readonly hashed?: HashedSegment | undefined;
 }
 

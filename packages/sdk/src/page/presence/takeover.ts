@@ -44,10 +44,16 @@ export function takeOver(presence: Presence): WebSocket | undefined {
 
 /** Gives the engine the held segments one by one, so that no more than one is read from disk at a time. */
 export async function seedHeld(
-  { held, options }: Pick<VisitState, "held" | "options">,
+  visit: Pick<VisitState, "held" | "options" | "storedTracks">,
   { role, titles }: Pick<AwakePage, "role"> & { readonly titles?: PlayedTitles },
 ): Promise<void> {
-  await role.running();
+  const { held, options } = visit;
+  const running = await role.running();
+  for (const [url, playback] of visit.storedTracks?.values() ?? []) {
+    titles?.add(url, playback);
+    running?.seedTrack(url, playback);
+  }
+  visit.storedTracks = undefined;
   for (const { url, details, loadedAt, body, pieces, isStored, sizeBytes } of held.take()) {
     const { playback, request, offset } = details;
     const hashed = pieces && !body ? { sizeBytes, pieces: await pieces, isStored } : undefined;

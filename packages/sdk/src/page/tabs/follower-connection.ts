@@ -38,6 +38,7 @@ export class FollowerConnection {
       else if (data.type === "prefetch") engine.prefetchFor(this, data.wishes);
       else if (data.type === "loaded") onLoads(data.loads);
       else if (data.type === "keep") void engine.keep(data.url, data.bytes, data.details);
+      else if (data.type === "seed-track") void engine.seedTrack?.(data.url, data.playback);
       else if (data.type === "bypassed") engine.bypassed(data.bytes);
       else if (data.type === "quality") engine.measured(data.period);
       else if (data.type === "pause-prefetch") engine.pausePrefetch(data.playlist);

@@ -9,7 +9,7 @@ import type { Wishes } from "../../client/next-page/wishes.ts";
 import type { SearchOptions } from "../../client/options.ts";
 import { isEmptyQuality, type QualityStats } from "../../client/quality/quality-stats.ts";
 import { respond } from "../../client/responses/response.ts";
-import type { RivuletRequestInit, SegmentDetails } from "../../client/segments/playback.ts";
+import type { Playback, RivuletRequestInit, SegmentDetails } from "../../client/segments/playback.ts";
 import type { Load } from "../../platform/loads.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { PendingCalls } from "../../platform/pending-calls.ts";
@@ -184,6 +184,10 @@ export class FollowerTab implements Tab {
 
   keep(url: string, bytes: Uint8Array, details: SegmentDetails): void {
     this.#post({ type: "keep", url, bytes, details });
+  }
+
+  seedTrack(url: string, playback: Playback | undefined): void {
+    this.#post({ type: "seed-track", url, playback });
   }
 
   pausePrefetch(playlist: string | undefined): void {

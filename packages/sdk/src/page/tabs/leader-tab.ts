@@ -103,6 +103,8 @@ export class LeaderTab implements Tab {
   readonly search: Tab["search"] = (words, options) => this.engine.search(words, options);
   readonly prefetch: Tab["prefetch"] = (wishes) => this.engine.prefetchFor(this, wishes);
   readonly keep: Tab["keep"] = (url, bytes, details) => this.engine.keep(url, bytes, details);
+  /** A cached core up to 0.5.0 lacks it. */
+  readonly seedTrack: Tab["seedTrack"] = (url, playback) => this.engine.seedTrack?.(url, playback);
   readonly pausePrefetch: Tab["pausePrefetch"] = (playlist) => this.engine.pausePrefetch(playlist);
   readonly bypassed: Tab["bypassed"] = (bytes) => this.engine.bypassed(bytes);
   readonly stopSeeding: Tab["stopSeeding"] = (playlist) => this.engine.stopSeeding(playlist);

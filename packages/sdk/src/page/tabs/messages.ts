@@ -42,6 +42,8 @@ export interface Tab extends EngineApi {
   prefetch(wishes: Wishes): void;
   /** As that of `Rivulet`. */
   keep(url: string, bytes: Uint8Array, details: SegmentDetails): unknown;
+  /** As that of `Rivulet`. */
+  seedTrack(url: string, playback: Playback | undefined): unknown;
   /** Tells the leader what the browser loaded itself. */
   report(loads: readonly Load[]): void;
   /** Events of this name are emitted from now on. */
@@ -100,6 +102,8 @@ export type FollowerMessage =
       readonly bytes: Uint8Array;
       readonly details: SegmentDetails;
     }
+  /** A leader up to 0.5.0 ignores it. */
+  | { readonly type: "seed-track"; readonly url: string; readonly playback: Playback | undefined }
   | { readonly type: "pause-prefetch"; readonly playlist: string | undefined }
   /** A leader of 0.3.0 ignores these two. */
   | { readonly type: "upload"; readonly enabled: boolean }

@@ -63,10 +63,15 @@ export class FoundManifest implements StreamHashes {
   }
 
   async keep(segment: LoadedSegment): Promise<Unlisted | undefined> {
-    await this.load();
-    await this.#manifests.need(segment.url);
+    await this.seed(segment.url);
     if (await this.#manifests.listing(segment.url, true)?.keep(segment)) return undefined;
     return this.#whyUnlisted(segment.url);
+  }
+
+  /** An open manifest seeds all that the store has of it. */
+  async seed(url: string): Promise<void> {
+    await this.load();
+    await this.#manifests.need(url);
   }
 
   renew(outdated: OpenManifest): void {

@@ -125,12 +125,7 @@ export class ServiceStream implements StreamHashes {
     if (!this.#names.mayBeListed(url)) return mustMatch();
     // From before the player knew that the stream is live: without a sequence number, it could be compared with another round.
     if (this.isLive && playback && playback.live === undefined) return "too-early";
-    const range = rangeAt(offset, sizeBytes);
-    const segment = this.#playhead.segmentOf(url, range, playback);
-    // It was requested before Rivulet ran.
-    if (!this.#playhead.hasPlayed(segment)) this.#play(url, range, playback);
-    this.#offerEarlier(segment);
-    if (sizeBytes === 0) return undefined;
+    const segment = this.#loaded(url, rangeAt(offset, sizeBytes), playback);
     const why = this.#whyNotListed(segment);
     const { hasCompany } = this.#meeting;
     const token = hasCompany ? undefined : this.#names.suggestRules(url);
@@ -155,6 +150,10 @@ export class ServiceStream implements StreamHashes {
     return why;
   }
 
+  seed(url: string, playback: Playback | undefined): void {
+    if (!this.#isIdle && this.#names.mayBeListed(url)) this.#loaded(url, undefined, playback);
+  }
+
   renew(): void {}
 
   close(): void {
@@ -175,6 +174,15 @@ export class ServiceStream implements StreamHashes {
     pageNotes().serviced = { url, playback };
     if (isRestart) this.#segments.forget();
     if (segment.isNamed && !this.#isClosed) this.#meeting.played(segment.track);
+    return segment;
+  }
+
+  /** The player has got a segment, so its user may have the whole track. */
+  #loaded(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
+    const segment = this.#playhead.segmentOf(url, range, playback);
+    // It was requested before Rivulet ran.
+    if (!this.#playhead.hasPlayed(segment)) this.#play(url, range, playback);
+    this.#offerEarlier(segment);
     return segment;
   }
 

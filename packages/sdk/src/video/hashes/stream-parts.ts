@@ -1,7 +1,7 @@
 import type { RivuletError } from "../../base/errors.ts";
 import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import type { PluginSession } from "../../client/plugin.ts";
-import type { LoadedSegment } from "../../client/segments/playback.ts";
+import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
 import type { SessionParts } from "../../client/session-parts.ts";
 import type { Cause } from "../../client/stats/cause.ts";
 import type { HashesWait } from "./wait.ts";
@@ -24,6 +24,8 @@ export interface StreamHashes {
   fetch(wait: HashesWait): Promise<Response | undefined>;
   /** Seeds the segment. Undefined if it is listed, and thereby counted. */
   keep(segment: LoadedSegment): Promise<Unlisted | undefined>;
+  /** See `Rivulet.seedTrack`. */
+  seed(url: string, playback: Playback | undefined): Promise<void> | void;
   /** See `Manifests.renew`. */
   renew(outdated: OpenManifest): void;
   close(): void;

@@ -88,26 +88,20 @@ export class Streams implements Hooks, SegmentServer {
   }
 
   async keep(segment: LoadedSegment): Promise<void> {
-    const { session, options, offer } = this.#parts;
+    const { session } = this.#parts;
     const { url, bytes, playback } = segment;
     if (this.#isExcluded(url, playback)) return;
     await session.manifests.need(url);
-    this.#withheld.played(playlistOf(playback), url);
-    // It was requested before `stopSeeding`, or of an earlier engine.
-    if (this.#isStopped(playback)) {
+    const { stream, listing } = this.#loaded(url, playback);
+    if (!stream) {
       if (!segment.isCounted) session.ledger.addUnlisted(bytes.byteLength, "not-listed");
-      return this.#withheld.withhold(playlistOf(playback));
+      return;
     }
-    const stream = this.#streamOf(url, playback);
-    const listing = session.manifests.listing(url, true);
-    if (listing) this.#useNamed(stream, listing);
     await listing?.keep(segment);
     if (listing || !this.#serves(url)) return;
     let why: Unlisted | undefined = this.#mayDownload ? notListed(url, session.manifests.all) : "alone";
     if (this.#mayDiscover(stream, url)) {
-      // A server that never responds must not keep a page from the manifest beside the playlist.
-      if (offer.pending)
-        await within(manifestTimeoutMs(options), offer.pending).then(() => offer.expectNone());
+      if (this.#parts.offer.pending) await this.#awaitWelcome(this.#parts.offer.pending);
       if (this.#isExcluded(url, playback)) return;
       const hashes = this.#hashesOf(stream, segment);
       if (hashes) why = await hashes.keep(segment);
@@ -119,6 +113,15 @@ export class Streams implements Hooks, SegmentServer {
     if (typeof why === "string" || isPreload) return;
     stream.count.add(false);
     if (stream.count.isMostlyUnlisted) this.#report(why);
+  }
+
+  async seed(url: string, playback: Playback | undefined): Promise<void> {
+    if (this.#isExcluded(url, playback)) return;
+    await this.#parts.session.manifests.need(url);
+    const { stream, listing } = this.#loaded(url, playback);
+    if (!stream || listing || !this.#mayDiscover(stream, url)) return;
+    if (this.#parts.offer.pending) await this.#awaitWelcome(this.#parts.offer.pending);
+    await this.#hashesOf(stream, { url, playback })?.seed(url, playback);
   }
 
   isDiscovered(url: string, playback: Playback): boolean {
@@ -147,6 +150,29 @@ export class Streams implements Hooks, SegmentServer {
   /** A dry run, and a page below `minViewers`, must find their swarms to learn of others. */
   get #mayDownload(): boolean {
     return this.#parts.conditions.sharingLimit !== "no-peers" && this.#parts.policy.announces;
+  }
+
+  /** The player has got a segment without the engine. No stream: it was requested before `stopSeeding`. */
+  #loaded(
+    url: string,
+    playback: Playback | undefined,
+  ): { stream?: Stream; listing?: OpenManifest | undefined } {
+    this.#withheld.played(playlistOf(playback), url);
+    if (this.#isStopped(playback)) {
+      this.#withheld.withhold(playlistOf(playback));
+      return {};
+    }
+    const stream = this.#streamOf(url, playback);
+    const listing = this.#parts.session.manifests.listing(url, true);
+    if (listing) this.#useNamed(stream, listing);
+    return { stream, listing };
+  }
+
+  /** A server that never responds must not keep a page from the manifest beside the playlist. */
+  async #awaitWelcome(pending: Promise<void>): Promise<void> {
+    const { options, offer } = this.#parts;
+    await within(manifestTimeoutMs(options), pending);
+    offer.expectNone();
   }
 
   #isStopped(playback: Playback | undefined): boolean {
