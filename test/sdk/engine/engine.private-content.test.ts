@@ -195,6 +195,27 @@ test("a segment that the peer has evicted since it listed it is not waited for",
   assert.equal(of(other.effects, "fetch-origin").length, 1);
 });
 
+test("once a peer wants or prefetches a segment that the store has evicted, no evicted one stays offered", () => {
+  for (const prefetches of [false, true]) {
+    const { one, other, first, second, talk } = viewers();
+    const files = segments(3, 1) as [Resource, Resource, Resource];
+    one.adopts(first, ...files);
+    other.learns(second, ...files);
+    talk();
+    other.requests(second, files[2], true);
+    talk();
+    for (const piece of [0, 1]) one.input({ type: "lost", content: first.content, piece });
+    const runs = [second.geometry.piecesOf(1)];
+    if (prefetches) other.input({ type: "prefetch", content: second.content, runs });
+    else other.requests(second, files[0], true);
+    talk();
+    assert.deepEqual(
+      files.map((segment) => other.copies(second, segment)),
+      [0, 0, 1],
+    );
+  }
+});
+
 test("hundreds of title changes in a burst stay within the peer's rate limit, and the last title is shared", () => {
   const { one, other, first, second, talk } = viewers();
   let title = first;

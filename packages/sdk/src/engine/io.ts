@@ -36,7 +36,13 @@ export type Input =
   /** The geometry of a growing content has new resources. Send it before any other input about them. */
   | { readonly type: "content-grew"; readonly content: ContentId }
   /** The swarms in which to meet the peers of a content that was added: at most 4. Replaces the previous ones. */
-  | { readonly type: "meet"; readonly content: ContentId; readonly swarms: readonly ContentId[] }
+  | {
+      readonly type: "meet";
+      readonly content: ContentId;
+      readonly swarms: readonly ContentId[];
+      /** For a title that an earlier page stored, and that is only seeded. `playing`: its track and last stored position. */
+      readonly watched?: { readonly playing?: Playing | undefined } | undefined;
+    }
   | { readonly type: "content-removed"; readonly content: ContentId }
   | { readonly type: "wanted"; readonly want: PageWant }
   /** The page has read the want up to this byte of the resource. */

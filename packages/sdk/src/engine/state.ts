@@ -60,6 +60,8 @@ export interface EngineState {
   readonly probe: ConnectivityProbe;
   /** We have announced, or are about to, that we have no free connection slot. */
   full: boolean;
+  /** The same in the swarms of watched titles. */
+  isFullForGuests: boolean;
   /** When connections are next checked for timeouts and snubs. */
   checkConnectionsAt: number;
   /** After a sleep, either side may redial a lost connection until this time. */
@@ -162,6 +164,8 @@ export interface OpenContent {
   /** See the input `meet`, and the event `company`. */
   meetingSwarms: readonly ContentId[];
   hasCompany: boolean;
+  /** Set for a title that is only seeded; see handlers/watched.ts. */
+  watched?: { readonly playing?: Playing | undefined } | undefined;
   /** The track and position to announce. */
   playing: Playing | undefined;
   /** Set while a player loads that track. */
@@ -243,6 +247,7 @@ export function initialState(parts: EngineParts): EngineState {
       minConnectTimeoutMs: options.minConnectTimeoutMs,
     }),
     full: false,
+    isFullForGuests: false,
     checkConnectionsAt: Number.POSITIVE_INFINITY,
     awakeUntil: 0,
     swarmAt: 0,
@@ -291,14 +296,24 @@ export function initialState(parts: EngineParts): EngineState {
 }
 
 /** Whether a peer may learn anything about a content. */
-export function admits({ options, admitted }: EngineState, peer: PeerId, content: ContentId): boolean {
-  return !options.guarded || !!admitted.get(peer)?.has(content);
+export function admits(state: EngineState, id: PeerId, content: ContentId): boolean {
+  if (state.options.guarded && !state.admitted.get(id)?.has(content)) return false;
+  const [peer, open] = [state.peers.get(id), state.contents.get(content)];
+  // Neither a watched title nor what the page does now is revealed to a peer that has asked for something else.
+  if (!peer || !(open?.watched || peer.cameForWatched) || peer.askedFor.has(content)) return true;
+  const hasAsked =
+    !!open &&
+    swarmsOf(open).some((one) => one === state.membership.content(id) || peer.bridge?.hasProved(one));
+  // It is remembered, or two peers that each mirror the other's proofs could withdraw and repeat them for ever.
+  if (hasAsked) peer.askedFor.add(content);
+  return hasAsked;
 }
 
 /** Chain frames carry hashes and do not name their content, so a peer needs to be admitted to the followed one. */
 export function admitsToChain(state: EngineState, peer: PeerId): boolean {
-  const { options, chainContent } = state;
-  return !options.guarded || (chainContent !== undefined && admits(state, peer, chainContent));
+  const { options, chainContent, peers } = state;
+  if (chainContent) return admits(state, peer, chainContent);
+  return !options.guarded && !peers.get(peer)?.cameForWatched;
 }
 
 /** All frames are sent here, so that no peer gets a type that it does not support: it would disconnect. */
@@ -319,17 +334,19 @@ export function swarmsOf({ transfer, meetingSwarms }: OpenContent): readonly Con
   return transfer.geometry.isPrivate ? meetingSwarms : [transfer.content, ...meetingSwarms];
 }
 
-/** The content that has this swarm among its main ones. */
+/** The content that has this swarm among its main ones; a watched title only if no other has. */
 export function contentOfSwarm({ contents }: EngineState, swarm: ContentId): OpenContent | undefined {
-  return (
-    contents.get(swarm) ?? [...contents.values()].find(({ meetingSwarms }) => meetingSwarms.includes(swarm))
-  );
+  let found = contents.get(swarm);
+  for (const open of contents.values())
+    if ((!found || found.watched) && open.meetingSwarms.includes(swarm)) found = open;
+  return found;
 }
 
-/** Moves the next announce of all those swarms forward; see `Announcer.announceBy`. */
+/** Moves the next announce of all those swarms forward, except the watched titles'; see `Announcer.announceBy`. */
 export function announceAllBy(state: EngineState, at: number, minIntervalMs?: number): void {
   for (const open of state.contents.values())
-    for (const swarm of swarmsOf(open)) state.announcer.announceBy(swarm, at, minIntervalMs);
+    if (!open.watched)
+      for (const swarm of swarmsOf(open)) state.announcer.announceBy(swarm, at, minIntervalMs);
 }
 
 /** A fresh id for a request, read or fetch. */

@@ -71,6 +71,11 @@ test("a non-reciprocating peer comes last, but is served before it would snub us
   assert.equal(scheduler.next([nonReciprocating, contributor], 2000), nonReciprocating);
 });
 
+test("a guest comes after a viewer of the played title, even if that only prefetches", () => {
+  const viewer = servedPeer([9], { usesSpare: true, lastReadAt: 900 });
+  assert.equal(scheduler.next([servedPeer([1], { isGuest: true }), viewer], 1000), viewer);
+});
+
 test("reads for one peer are limited, and there are none for a full channel or an empty queue", () => {
   const busy = servedPeer([1, 1, 1]);
   busy.uploads.next();

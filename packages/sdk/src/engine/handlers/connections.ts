@@ -20,6 +20,7 @@ import { askFileSwarm } from "./file-swarms.ts";
 import { replaceLastPeer } from "./meeting.ts";
 import { sendProofs, shareContents } from "./sharing.ts";
 import { probe } from "./uplink-probes.ts";
+import { guestSlots, isSeedOnly } from "./watched.ts";
 
 /* A connection's lifecycle: hello, keep-alive pings, and disconnecting from either side. */
 
@@ -31,6 +32,7 @@ export function onConnected(state: EngineState, id: PeerId): void {
   for (const { dialRamp } of state.contents.values()) dialRamp?.connected(state.now);
   const peer = new Peer(id, state.options, state.now);
   if (state.membership.role(id) === "source") peer.sourceAt = state.now;
+  peer.cameForWatched = isSeedOnly(state, state.membership.content(id));
   state.peers.set(id, peer);
   checkConnectionsSoon(state);
   send(state, id, {
@@ -113,7 +115,7 @@ export function onDisconnected(state: EngineState, id: PeerId, why: string): voi
       if (!peer.isBridged(content)) state.membership.learn(content, [{ peer: id, complete: have.complete }]);
     for (const swarm of peer.meetingSwarms) state.membership.learn(swarm, [{ peer: id, complete: false }]);
   }
-  if (state.membership.usedSlots < state.options.targetConnections / 2)
+  if (!peer.isGuest && state.membership.usedSlots - guestSlots(state) < state.options.targetConnections / 2)
     announceAllBy(state, state.now + second);
   replaceLastPeer(state, peer.meetingSwarms);
 }

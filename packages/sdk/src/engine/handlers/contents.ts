@@ -61,6 +61,8 @@ export function onContentAdded(
     const remote = peer.remote(content);
     if (remote) transfer.availability.changeAll(remote.have, 1);
     if (peer.bridge) peer.contentAddedAt = state.now;
+    // Who may learn of it depends on its `meet`.
+    if (geometry.isPrivate && geometry.end === 0) continue;
     sendProofs(state, peer);
     shareContents(state, peer);
   }

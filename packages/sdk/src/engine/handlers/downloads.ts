@@ -290,6 +290,9 @@ export function onLost(state: EngineState, content: ContentId, piece: number): v
   transfer?.pieces.lose(piece);
   transfer?.wants.invalidate();
   state.replan = true;
+  if (!transfer?.geometry.has(piece)) return;
+  for (const peer of state.peers.values())
+    peer.bridge?.ours.lost(peer.handle(content) ?? 0, transfer.geometry.resourceOf(piece));
 }
 
 export function onOriginPiece(state: EngineState, id: OriginFetchId, piece: number, data: Payload): void {

@@ -2,8 +2,9 @@ import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
-import { type EngineState, type OpenContent, report } from "../state.ts";
+import { contentOfSwarm, type EngineState, type OpenContent, report } from "../state.ts";
 import { sendProofs, shareContents } from "./sharing.ts";
+import { isSeedOnly } from "./watched.ts";
 
 /*
  * Meeting swarms: where a content finds peers that have its files under other content ids. They are announced and
@@ -13,17 +14,24 @@ import { sendProofs, shareContents } from "./sharing.ts";
 
 export const MAX_MEETING_SWARMS = 4;
 
-export function onMeet(state: EngineState, { content, swarms }: Extract<Input, { type: "meet" }>): void {
+export function onMeet(
+  state: EngineState,
+  { content, swarms, watched }: Extract<Input, { type: "meet" }>,
+): void {
   const open = state.contents.get(content);
   if (!open) return;
   const before = open.meetingSwarms;
   const after = [...new Set(swarms)].slice(0, MAX_MEETING_SWARMS);
-  if (after.length === before.length && after.every((swarm) => before.includes(swarm))) return;
-  open.meetingSwarms = after;
+  const isSame = after.length === before.length && after.every((swarm) => before.includes(swarm));
+  if (isSame && !watched && !open.watched) return;
   for (const swarm of after) {
-    if (!state.meetingSwarms.has(swarm)) state.announcer.add(swarm, state.now);
+    // A watched title's announce has requested no peers.
+    const isNew = !state.meetingSwarms.has(swarm) || (!watched && contentOfSwarm(state, swarm)?.watched);
+    if (isNew) state.announcer.add(swarm, state.now);
     state.meetingSwarms.add(swarm);
   }
+  open.meetingSwarms = after;
+  open.watched = watched;
   for (const peer of state.peers.values()) {
     sendProofs(state, peer);
     shareContents(state, peer);
@@ -91,6 +99,6 @@ const REPLACE_EVERY_MS = 10 * second;
 /** Call when a peer has left these swarms. Those in which it was our last one are announced again soon. */
 export function replaceLastPeer(state: EngineState, swarms: Iterable<ContentId>): void {
   for (const swarm of swarms)
-    if (![...state.peers.values()].some((peer) => peer.meetingSwarms.has(swarm)))
+    if (!isSeedOnly(state, swarm) && ![...state.peers.values()].some((peer) => peer.meetingSwarms.has(swarm)))
       state.announcer.announceBy(swarm, state.now + second, REPLACE_EVERY_MS);
 }

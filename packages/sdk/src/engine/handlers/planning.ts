@@ -170,7 +170,7 @@ const INTEREST_TIMEOUT_MS = 1 * second;
 /** Until when the peer's interest in this content is waited for; 0 once it has arrived. */
 export function interestTimeoutAt(peer: Peer, content: ContentId): number {
   // Its bitfield is not enough: origin assignment depends on what it wants.
-  return isInterestExpected(peer, content) ? peer.contentAddedAt + INTEREST_TIMEOUT_MS : 0;
+  return !peer.isGuest && isInterestExpected(peer, content) ? peer.contentAddedAt + INTEREST_TIMEOUT_MS : 0;
 }
 
 /** If connections can be made at all, they open within this time, even on a very busy machine. */

@@ -1,6 +1,7 @@
 import { violation } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { emptyBitfield } from "../../content/bitfield.ts";
+import { CAN_CHAIN } from "../../protocol/capabilities.ts";
 import type { Frame } from "../../protocol/frame.ts";
 import type { FilesFrame } from "../../protocol/frames/files.ts";
 import type { OpenFrame } from "../../protocol/frames/open.ts";
@@ -9,11 +10,20 @@ import { MAX_CONTENT_PROOFS } from "../../protocol/limits.ts";
 import type { Bridge } from "../peers/bridge.ts";
 import type { Peer } from "../peers/peer.ts";
 import type { Update } from "../peers/peer-file-list.ts";
-import { admits, cancelRequests, type EngineState, type OpenContent, send } from "../state.ts";
+import {
+  admits,
+  admitsToChain,
+  cancelRequests,
+  type EngineState,
+  type OpenContent,
+  report,
+  send,
+} from "../state.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { onClose, onOpen, openContent } from "./opening.ts";
 import { onExpecting } from "./segments.ts";
 import { onFetching, onHave, onInterested, sendFetching, sendInterest } from "./updates.ts";
+import { reviewGuest } from "./watched.ts";
 
 /*
  * How each content is shared on a connection. It is *open* to a peer that knows its id, and *bridged* to one with other
@@ -29,6 +39,7 @@ export function shareContents(state: EngineState, peer: Peer): void {
   const bothHaveOthers = proved.length < Math.min(ids.length, bridge?.proofCount ?? 0);
   peer.meetingSwarms = new Set(proved.filter((id) => state.meetingSwarms.has(id)));
   peer.wasMet ||= peer.meetingSwarms.size > 0;
+  reviewGuest(state, peer);
   const bridged: OpenContent[] = [];
   for (const [content, open] of state.contents) {
     const isOpen = peer.handle(content) !== undefined && !peer.isBridged(content);
@@ -166,7 +177,12 @@ function sendChanges(state: EngineState, peer: Peer): number {
 export function onProofs(state: EngineState, peer: Peer, { proofs }: ProofsFrame): void {
   const bridge = bridgeOf(peer);
   bridge.countChange(state.now);
+  const [count, hadChain] = [provableIds(state, peer).length, admitsToChain(state, peer.id)];
   bridge.receiveProofs(proofs);
+  // It may have asked for a content that we have not revealed to it.
+  if (provableIds(state, peer).length > count) sendProofs(state, peer);
+  if (!hadChain && admitsToChain(state, peer.id) && peer.capabilities & CAN_CHAIN)
+    report(state, { type: "chain", peer: peer.id });
   shareContents(state, peer);
   state.replan = true;
 }
@@ -192,10 +208,7 @@ export function onFileList(state: EngineState, peer: Peer, frame: FilesFrame | U
   applyUpdates(state, peer, bridge.theirs.receive(frame));
   if (frame.type === "interested") {
     offerWanted(state, { peer, bridge });
-    // The peer would wait until its deadline for a file that we have listed, and no longer serve.
-    bridge.isRestartDue ||= bridge.theirs
-      .wantedUnknown()
-      .some((locator) => bridge.ours.listsEvicted(locator));
+    bridge.withdrawEvicted(frame.runs.map(({ first }) => first));
   }
   if (frame.type !== "have") state.replan = true;
 }

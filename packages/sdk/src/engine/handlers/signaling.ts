@@ -13,6 +13,7 @@ import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";
 import { isInSwarm, meetingTimeoutAt } from "./meeting.ts";
 import { startupEndsAt } from "./segments.ts";
 import { isSource, missingSources, sourceCount, WANTED_SOURCES } from "./sources.ts";
+import { freeGuestSlots, guestSlots, idleGuest, leastActiveGuest } from "./watched.ts";
 
 /*
  * Dialling and signaling. Two peers exchange SDP offer, answer and ICE candidates through the tracker or a shared
@@ -58,7 +59,7 @@ function dialTarget(state: EngineState, open: OpenContent | undefined): number {
 export function targetFor(state: EngineState, content: ContentId): number {
   const others = state.peers.size - degreeFor(state, content);
   return Math.max(
-    dialTarget(state, contentOfSwarm(state, content)),
+    dialTarget(state, contentOfSwarm(state, content)) + guestSlots(state),
     others + (state.options.targetConnections >> 2),
   );
 }
@@ -82,7 +83,7 @@ export function dialCandidates(state: EngineState): void {
   for (const [content, open] of state.contents) {
     const { transfer, dialRamp } = open;
     // A seeder waits to be dialled, except after a sleep: the others may not know that it is back.
-    if (transfer.complete && now >= state.awakeUntil) continue;
+    if (open.watched || (transfer.complete && now >= state.awakeUntil)) continue;
     if (open.viewing) dialSources(state, open);
     dialMeetingSwarms(state, open);
     if (transfer.geometry.isPrivate) continue;
@@ -148,7 +149,7 @@ function dialMeetingSwarms(state: EngineState, open: OpenContent): void {
   for (;;) {
     const [swarm] = swarms.sort((a, b) => dials(a) - dials(b) || degreeFor(state, a) - degreeFor(state, b));
     if (!swarm || dials(swarm) >= share) return;
-    const target = open.viewing?.hasMatches ? RANDOM_SLOTS : targetFor(state, swarm);
+    const target = open.viewing?.hasMatches ? RANDOM_SLOTS + guestSlots(state) : targetFor(state, swarm);
     const isFull = state.peers.size >= options.maxConnections;
     if (isFull && target > state.peers.size && membership.dialable(swarm, now).length > 0) evictPeer(state);
     const [peer] = membership.dial(swarm, now, Math.min(target, options.maxConnections), 1);
@@ -271,19 +272,32 @@ export function onOffered(state: EngineState, input: Extract<Input, { type: "off
   const offer = { peer: id, content, ...route };
   const viewing = contentOfSwarm(state, content)?.viewing;
   if (viewing && offer.plays && !via) viewing.hasMatches = true;
-  const isRefused = startupEndsAt(state) !== undefined || refusesFilePeer(state, offer);
+  const isGuest = !!contentOfSwarm(state, content)?.watched;
+  const isRefused =
+    startupEndsAt(state) !== undefined ||
+    refusesFilePeer(state, offer) ||
+    (isGuest && !makeRoomForGuest(state));
   let taken = isRefused ? "no" : state.membership.offered(offer, state.now);
-  if (taken === "full") {
+  if (taken === "full" && !isGuest) {
     // A viewer that has other sources gets only the slot of an idle peer, or of a spare source.
     evictPeer(state, offer.plays && !offer.near && (offer.degree ?? 0) >= NEWCOMER_DEGREE);
     taken = state.membership.offered(offer, state.now);
   }
-  if (taken === "yes" && state.peers.size === 0) state.probe.dialled(state.now);
+  if (taken === "yes" && !isGuest && state.peers.size === 0) state.probe.dialled(state.now);
   state.effects.push({ type: taken === "yes" ? "accept" : "refuse", peer: id });
 }
 
-/** Closes a redundant connection, unless another was evicted recently. */
+/** A guest gets a free slot of the guests' share, or an idle guest's. False if there is neither. */
+function makeRoomForGuest(state: EngineState): boolean {
+  const idle = freeGuestSlots(state) === 0 && idleGuest(state);
+  if (idle) disconnect(state, idle, "full", "evicted for a new peer");
+  return freeGuestSlots(state) > 0;
+}
+
+/** Closes a guest's connection; or else a redundant one, unless another was evicted recently. */
 function evictPeer(state: EngineState, onlyIfIdle = false): void {
+  const guest = leastActiveGuest(state);
+  if (guest) return disconnect(state, guest, "full", "evicted for a new peer");
   const redundant = redundantPeer(state);
   if (redundant && onlyIfIdle && !isIdle(redundant, state.now) && !isSource(redundant, state.now)) return;
   if (redundant && state.gossip.mayEvict(state.now))

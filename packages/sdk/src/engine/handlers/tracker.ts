@@ -6,6 +6,7 @@ import { announceFileSwarm, onFileCandidates } from "./file-swarms.ts";
 import { redundantPeer, targetFor } from "./signaling.ts";
 import { aloneInGroup, intervalInGroup } from "./site-group.ts";
 import { missingSources } from "./sources.ts";
+import { freeGuestSlots, guestSlots, idleGuest, leastActiveGuest } from "./watched.ts";
 
 /* Announces to the tracker, and the candidates in its responses. */
 
@@ -32,12 +33,17 @@ export function onCandidates(state: EngineState, input: Extract<Input, { type: "
   const { contents, membership, options } = state;
   membership.tracker(true);
   // An incomplete peer without connections announces again sooner than the tracker asks.
-  const isAlone = membership.usedSlots === 0 && !contents.get(content)?.transfer.complete;
+  const open = contentOfSwarm(state, content);
+  const isAlone =
+    !open?.watched && membership.usedSlots === guestSlots(state) && !contents.get(content)?.transfer.complete;
   const intervalMs = isAlone ? Math.min(input.intervalMs, options.announceAloneMs) : input.intervalMs;
-  state.announcer.onResponse(content, intervalInGroup(state, intervalMs), state.now);
+  state.announcer.onResponse(
+    content,
+    open?.watched ? intervalMs : intervalInGroup(state, intervalMs),
+    state.now,
+  );
   if (contents.has(content) || state.meetingSwarms.has(content)) membership.learn(content, candidates);
   contents.get(content)?.dialRamp?.onResponse(candidates, state.now);
-  const open = contentOfSwarm(state, content);
   if (open && swarmsOf(open)[0] === content) open.members = input.members;
   if (open?.viewing && candidates.some(({ plays }) => plays)) open.viewing.hasMatches = true;
   state.replan = true;
@@ -45,6 +51,19 @@ export function onCandidates(state: EngineState, input: Extract<Input, { type: "
 
 /** The minimum interval between announces that report becoming full or having a free slot again. */
 const FULL_EVERY_MS = 10 * second;
+
+/** Returns the `free` to announce for watched titles. Their announces are moved forward when it becomes 0, or no longer is. */
+function reviewGuestSlots(state: EngineState): number {
+  const watched = [...state.contents.values()].filter((open) => open.watched);
+  if (watched.length === 0) return 0;
+  const free = state.uploadAllowed ? freeGuestSlots(state) || Number(!!idleGuest(state)) : 0;
+  if (state.isFullForGuests === free > 0) {
+    state.isFullForGuests = free === 0;
+    for (const swarm of watched.flatMap(swarmsOf))
+      state.announcer.announceBy(swarm, state.now, FULL_EVERY_MS);
+  }
+  return Math.min(MAX_FREE_CONNECTIONS, free);
+}
 
 /** A part of each response is random, and so of no use to a viewer. */
 const CANDIDATES_PER_SOURCE = 2;
@@ -58,14 +77,29 @@ export function announceDue(state: EngineState): void {
   if (left === 0 && !state.rechoke && now < state.fillAt && now < announcer.wakeAt) return;
   // A peer that does not upload counts as full, so that the tracker lists it to nobody. One that could evict a
   // connection for a newcomer is not full.
-  const free = uploadAllowed ? left || Number(redundantPeer(state) !== undefined) : 0;
+  const free = uploadAllowed ? left || Number(!!(leastActiveGuest(state) ?? redundantPeer(state))) : 0;
   if (state.full === free > 0) {
     state.full = !state.full;
     announceAllBy(state, now, FULL_EVERY_MS);
   }
+  const freeForGuests = reviewGuestSlots(state);
   const due = announcer.due(now);
   for (const content of due) {
-    const { playing, viewing } = contentOfSwarm(state, content) ?? {};
+    const { playing, viewing, watched } = contentOfSwarm(state, content) ?? {};
+    if (watched) {
+      state.effects.push({
+        type: "announce",
+        content,
+        want: 0,
+        complete: false,
+        file: true,
+        isMeeting: true,
+        free: freeForGuests,
+        ...aloneInGroup(state),
+        ...(watched.playing && { playing: watched.playing }),
+      });
+      continue;
+    }
     const lacking = Math.max(
       freeSlots(targetFor(state, content)),
       viewing ? CANDIDATES_PER_SOURCE * missingSources(state) : 0,

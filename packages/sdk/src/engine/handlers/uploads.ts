@@ -41,9 +41,12 @@ export function onRequest(state: EngineState, peer: Peer, frame: RequestFrame): 
 
 /** A request for a piece of the peer's file list. */
 export function onFileRequest(state: EngineState, peer: Peer, frame: RequestFrame): void {
-  const translated = bridgeOf(peer).theirs.request(frame);
-  if (translated) onRequest(state, peer, translated);
-  else send(state, peer.id, { type: "reject", handle: 0, request: frame.request, reason: "not-had" });
+  const bridge = bridgeOf(peer);
+  const translated = bridge.theirs.request(frame);
+  if (translated) return onRequest(state, peer, translated);
+  send(state, peer.id, { type: "reject", handle: 0, request: frame.request, reason: "not-had" });
+  // A prefetch is not preceded by an `interested` that names the file.
+  if (bridge.withdrawEvicted([frame.piece])) state.replan = true;
 }
 
 function reject(state: EngineState, peer: Peer, request: UploadRequest, reason: RejectReason): void {
@@ -75,7 +78,7 @@ export function serveUploads(state: EngineState): number {
       return now;
     }
     // Viewers need their bit rate and no more, so they leave capacity to those that cannot upload.
-    const isVideo = !!uploads.front && !!state.contents.get(uploads.front.content)?.playing;
+    const isVideo = peer.isGuest || (!!uploads.front && !!state.contents.get(uploads.front.content)?.playing);
     const yieldsUntil = yields(peer) && !freeRider && !isVideo ? yieldingWaitsUntil(state, peer) : 0;
     if (yieldsUntil > now) return yieldsUntil;
     const waitMs = freeRider ? freeRiderWaitMs(state) : bucket.waitMs(bytes, now);

@@ -31,7 +31,8 @@ export function onPlaying(
   reviewGroup(state, open);
   if (bytesPerSecond !== undefined) reviewLink(state, bytesPerSecond, partBytes);
   if (open.viewing.hasMatches && isLargeAudience(state, open)) dropUnusedPeer(state);
-  const isWithAll = state.peers.size + 1 >= (open.members ?? Number.POSITIVE_INFINITY);
+  const viewers = [...state.peers.values()].filter(({ isGuest }) => !isGuest).length;
+  const isWithAll = viewers + 1 >= (open.members ?? Number.POSITIVE_INFINITY);
   if (!open.viewing.requested(playing, !isWithAll && missingSources(state) > 0, now)) return;
   for (const swarm of swarmsOf(open)) state.announcer.announceBy(swarm, now, ANNOUNCE_EVERY_MS);
 }
@@ -77,7 +78,10 @@ function dropUnusedPeer(state: EngineState): void {
   if (peers.size <= WANTED_SOURCES) return;
   // One that keeps us as a spare source would only dial another.
   const isOfUse = (peer: Peer) =>
-    now < peer.connectedAt + SOURCE_MS || peer.pipeline.meter.rate(now) > 0 || isFollower(state, peer);
+    peer.isGuest ||
+    now < peer.connectedAt + SOURCE_MS ||
+    peer.pipeline.meter.rate(now) > 0 ||
+    isFollower(state, peer);
   const peer = redundantPeer(state, isOfUse);
   if (peer) disconnect(state, peer, "full", "of no use for the video");
 }

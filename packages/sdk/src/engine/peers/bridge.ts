@@ -55,6 +55,15 @@ export class Bridge {
     return this.#proofs?.has(contentProof(this.#incoming, content)) ?? false;
   }
 
+  /**
+   * The peer wants these pieces of its list. If we have listed the file of one and evicted it since, our list is due for a
+   * restart: the peer would wait for it until its deadline, and go on to the next evicted one. Returns whether it is due.
+   */
+  withdrawEvicted(pieces: readonly number[]): boolean {
+    this.isRestartDue ||= this.theirs.locatorsOf(pieces).some((locator) => this.ours.listsEvicted(locator));
+    return this.isRestartDue;
+  }
+
   /** Takes the turn to send our proofs and restart our list, and returns 0; or returns the time until then. */
   takeTurn(now: number): number {
     return tryTake(this.#ownChanges, 1, now) ? 0 : this.#ownChanges.waitMs(1, now);

@@ -77,6 +77,12 @@ export class OwnFileList {
     }
   }
 
+  /** The store has evicted a piece of this resource. Its file stays listed until `restart`. */
+  lost(handle: number, resource: number): void {
+    const index = this.#sources.get(handle)?.indices.get(resource);
+    if (index !== undefined) this.#evicted.add(this.#locators[index] as number);
+  }
+
   /** True if such a file was evicted after it was listed. */
   listsEvicted(locator: number): boolean {
     return this.#evicted.has(locator);

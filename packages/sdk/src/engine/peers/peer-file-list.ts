@@ -144,10 +144,9 @@ export class PeerFileList {
     return this.#interest?.runs.flatMap((run) => this.#locate(run)) ?? [];
   }
 
-  /** The locators of the files that the peer wants, and that we do not know. */
-  wantedUnknown(): number[] {
-    const unknown = this.#interest?.runs.filter((run) => this.#locate(run).length === 0) ?? [];
-    return unknown.flatMap(({ first }) => this.#entries[splitListPiece(first)[0]]?.locator ?? []);
+  /** The locators of the files of these pieces. */
+  locatorsOf(pieces: readonly number[]): number[] {
+    return pieces.flatMap((piece) => this.#entries[splitListPiece(piece)[0]]?.locator ?? []);
   }
 
   #append(files: readonly ListedFile[]): Update[] {

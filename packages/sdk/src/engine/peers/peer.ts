@@ -35,6 +35,12 @@ export class Peer {
   meetingSwarms: ReadonlySet<ContentId> = new Set();
   /** It is or was in one of our meeting swarms. */
   wasMet = false;
+  /** The connection was made in a watched title's swarm. */
+  cameForWatched = false;
+  /** It wants a watched title, and none that we play. */
+  isGuest = false;
+  /** The contents that it has shown to know; see `admits`. */
+  readonly askedFor = new Set<ContentId>();
   /** When we last added a content, or connected. What the peer has of it may still be on its way. */
   contentAddedAt: number;
   /** When the last frame arrived. */

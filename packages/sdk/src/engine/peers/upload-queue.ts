@@ -146,6 +146,8 @@ export interface ServedPeer {
   readonly nonReciprocating: boolean;
   /** The peer only prefetches. */
   readonly usesSpare?: boolean;
+  /** The peer wants a title that we do not play. */
+  readonly isGuest?: boolean;
   /** When something was last read for the peer, or when it began to wait. */
   readonly lastReadAt: number;
   /** How many pieces of a content the peer had before us. */
@@ -188,11 +190,11 @@ export class ContributorsFirst implements UploadScheduler {
 }
 
 /** True for a peer that lets other contributors go first. */
-export function yields({ nonReciprocating, usesSpare }: ServedPeer): boolean {
-  return nonReciprocating || usesSpare === true;
+export function yields({ nonReciprocating, usesSpare, isGuest }: ServedPeer): boolean {
+  return nonReciprocating || usesSpare === true || isGuest === true;
 }
 
-/** A yielding peer ranks last among contributors. It may wait this many turns, just short of snubbing us. */
+/** A yielding peer ranks last among contributors, and a guest after that. It may wait this many turns, just short of snubbing us. */
 const YIELDING_RANK = 1e9;
 const YIELDING_TURNS = 4;
 
@@ -200,5 +202,5 @@ const YIELDING_TURNS = 4;
 function rankOf(peer: ServedPeer): number {
   const { front } = peer.uploads;
   const piecesAhead = front ? peer.piecesAhead(front.content) : 0;
-  return (yields(peer) ? YIELDING_RANK : 0) + piecesAhead;
+  return (peer.isGuest ? YIELDING_RANK : 0) + (yields(peer) ? YIELDING_RANK : 0) + piecesAhead;
 }
