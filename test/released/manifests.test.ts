@@ -20,8 +20,9 @@ interface ReleasedManifest {
 
 const manifests = fixture<Record<"plain" | "live" | "signed", ReleasedManifest>>("manifests");
 const { plain, live } = manifests;
+const decoded = fixture<ReleasedManifest>("decoded-files");
 
-for (const [kind, { text, content, key, headers = {} }] of Object.entries(manifests)) {
+for (const [kind, { text, content, key, headers = {} }] of Object.entries({ ...manifests, decoded })) {
   test(`a released ${kind} manifest is accepted, and leads to the swarm that released pages are in`, async () => {
     const fetch = async () => new Response(text, { headers });
     const loaded = await loadManifest({
@@ -48,8 +49,8 @@ test("the files of a released manifest are verified and delivered", async (t) =>
 });
 
 test("the same files give the released manifest byte for byte, so their swarm stays one", async (t) => {
-  const { stdout } = await runCli(["manifest", plant(t, plain.files)]);
-  assert.equal(stdout, plain.text);
+  for (const { files, text } of [plain, decoded])
+    assert.equal((await runCli(["manifest", plant(t, files)])).stdout, text);
 });
 
 test("`manifest --watch` continues the live stream that the released one began", async (t) => {

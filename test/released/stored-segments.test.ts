@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { createHash } from "node:crypto";
+import { type TestContext, test } from "node:test";
 import { indexEntries, reloadWithStore } from "#test/e2e/players/support/browser-storage.ts";
 import { openMappedStage } from "#test/e2e/players/support/mapped-stage.ts";
 import { stats } from "#test/support/pages/visit.ts";
@@ -7,27 +8,47 @@ import { waitFor } from "#test/support/wait-for.ts";
 import { restoreDatabase } from "./database.ts";
 import { fixture } from "./fixture.ts";
 
-const released = fixture<{
+interface ReleasedViewer {
   cdn: string;
   recordedAt: number;
   segments: Uint8Array[];
   databases: object[];
   localStorage: Record<string, string>;
-}>("stored-segments");
+}
 
-test("segments that 0.4.0 stored are played and seeded, and their signatures are deleted", async (t) => {
-  const { cdn, visit, play, join, downloads } = await openMappedStage(t, released.segments);
+/** As 0.5.0 hashes a segment's signed URL. */
+function urlHash(cdn: string, segment: number): string {
+  return createHash("sha256").update(`${cdn}/video/${segment}.ts?token=first`).digest("hex");
+}
+
+/** The fixture's viewer comes back, with an empty HTTP cache, and plays the first segment. */
+async function returningViewer(t: TestContext, name: string) {
+  const released = fixture<ReleasedViewer>(name);
+  const stage = await openMappedStage(t, released.segments);
   const laterMs = Date.now() - released.recordedAt;
+  const { headers } = await fetch(`${stage.cdn.url}/video/0.ts`, { method: "HEAD" });
+  const urlHashes = new Map(
+    released.segments.map((_, at) => [urlHash(released.cdn, at), urlHash(stage.cdn.url, at)]),
+  );
   const localized = (json: string) =>
-    json.replaceAll(released.cdn, cdn.url).replace(/\b\d{13}\b/g, (time) => `${Number(time) + laterMs}`);
-  const viewer = await visit('data-consent="required"');
+    json
+      .replaceAll(released.cdn, stage.cdn.url)
+      .replace(/\b\w{64}\b/g, (hash) => urlHashes.get(hash) ?? hash)
+      .replace(/\w{3}, [\w :]+ GMT/g, headers.get("last-modified") ?? "")
+      .replace(/(?<![\w.])\d{13}\b/g, (time) => `${Number(time) + laterMs}`);
+  const viewer = await stage.visit('data-consent="required"');
   for (const database of released.databases) await restoreDatabase(viewer.page, database, localized);
   await viewer.page.evaluate(
     `Object.assign(localStorage, ${localized(JSON.stringify(released.localStorage))})`,
   );
   await reloadWithStore(viewer);
   await viewer.page.evaluate("signature = '?token=first'");
-  await play(viewer, [0]);
+  await stage.play(viewer, [0]);
+  return { ...stage, viewer };
+}
+
+test("segments that 0.4.0 stored are played and seeded, and their signatures are deleted", async (t) => {
+  const { viewer, visit, play, join, downloads } = await returningViewer(t, "stored-segments");
   await waitFor(async () => !JSON.stringify(await indexEntries(viewer)).includes("token"));
   await play(viewer, [1, 2, 3]);
   assert.deepEqual([downloads(), (await stats(viewer)).storeBytes], [[0], 210_000]);
@@ -36,4 +57,18 @@ test("segments that 0.4.0 stored are played and seeded, and their signatures are
   await join(newcomer);
   await play(newcomer, [1, 2, 3]);
   assert.deepEqual([downloads(), (await indexEntries(viewer)).length], [[0], 4]);
+});
+
+test("segments that 0.5.0 stored, with and without an engine, are played and seeded", async (t) => {
+  const { viewer, visit, play, playFromPeers, join, downloads } = await returningViewer(
+    t,
+    "spilled-segments",
+  );
+  await play(viewer, [1, 2, 3]);
+  assert.deepEqual([downloads(), (await stats(viewer)).storeBytes], [[0], 210_000]);
+
+  const newcomer = await visit();
+  await join(newcomer);
+  await playFromPeers(newcomer, [1, 2, 3, 4]);
+  assert.deepEqual(downloads(), [0]);
 });
