@@ -32,19 +32,6 @@ export const HEADS = "worker:heads";
 /** The stored files of prefetched pages (site/service-worker/next-pages.ts). */
 export const NEXT_PAGES = "worker:next-pages";
 
-/** Other tabs' writes count towards the quota too, so the index is read again after this share of it was written. */
-export const RECOUNT_SHARE = 1 / 4;
-
-/** The browser's quota is shared with the site's own data. `ownBytes` of its usage are ours, and we take half of what the rest leaves. */
-export async function allowedBytes(quotaBytes: number, ownBytes: number): Promise<number> {
-  try {
-    const { quota = Number.POSITIVE_INFINITY, usage = 0 } = await navigator.storage.estimate();
-    return Math.min(quotaBytes, (quota - usage + ownBytes) / 2);
-  } catch {
-    return quotaBytes;
-  }
-}
-
 /** The records with this prefix, by the rest of their keys. It must end in a colon: `;` is the next character. */
 export async function recordsUnder(store: IDBObjectStore, prefix: string): Promise<[string, unknown][]> {
   const range = IDBKeyRange.bound(prefix, `${prefix.slice(0, -1)};`);

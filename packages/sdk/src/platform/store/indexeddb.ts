@@ -5,20 +5,10 @@ import { sequence } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
-import { type Connection, connect } from "./connection.ts";
 import { DEADLINE_MS, withDeadline } from "./deadline.ts";
-import {
-  allowedBytes,
-  commit,
-  indexKey,
-  isQuotaError,
-  PieceIndex,
-  RECOUNT_SHARE,
-  readIndex,
-  SEGMENT,
-  writeProblem,
-} from "./indexeddb-records.ts";
+import { type PieceIndex, SEGMENT, writeProblem } from "./indexeddb-records.ts";
 import { ownBuffer } from "./memory.ts";
+import { bytesOf, RecordStore, type RecordWrite } from "./record-store.ts";
 
 export interface IndexedDbStoreOptions {
   /** Name of the database, which belongs to this store alone. */
@@ -51,15 +41,6 @@ const USE_DELAY_MS = 10 * second;
 const FIRST_PAUSE_MS = 5 * second;
 const LONGEST_PAUSE_MS = 5 * minute;
 
-/** The new state of a piece: these bytes, or undefined to delete it. */
-interface Write {
-  readonly bytes: Uint8Array | undefined;
-  readonly isOversized?: boolean;
-}
-
-/** When the store is full, files that are larger than its quota keep this share of it. */
-const OVERSIZED_SHARE = 1 / 4;
-
 /**
  * Pieces in IndexedDB, with the recent ones in memory. The bytes given to `put` can be read immediately. Its promise
  * settles when they are on disk or the write has failed, so a caller that awaits it keeps pace with the disk. Pieces that come
@@ -67,11 +48,11 @@ const OVERSIZED_SHARE = 1 / 4;
  */
 export class IndexedDbStore implements PieceStore {
   readonly #options: IndexedDbStoreOptions & typeof DEFAULTS;
-  #database: Connection;
-  readonly #index = new PieceIndex(Date.now);
+  readonly #records: RecordStore;
+  readonly #index: PieceIndex;
   readonly #memory: ByteCache<string>;
   /** Waiting to be written, or being written. */
-  readonly #pending = new Map<string, Write>();
+  readonly #pending = new Map<string, RecordWrite>();
   /** Pieces whose last use is not written yet. */
   readonly #used = new Set<string>();
   #useTimer: ReturnType<typeof setTimeout> | undefined;
@@ -81,11 +62,7 @@ export class IndexedDbStore implements PieceStore {
   readonly #serially = sequence();
   /** Callers share it. With a turn for each, a download faster than the disk would queue them, and their bytes, without limit. */
   #nextWrite: Promise<void> | undefined;
-  /** `quotaBytes`, or less where the browser's quota is small. */
-  #allowedBytes: number;
   #refreshedAt = 0;
-  /** Since the index was last read. */
-  #writtenBytes = 0;
   #pausedUntil = 0;
   #pauseMs = FIRST_PAUSE_MS;
   #hasReported = false;
@@ -93,11 +70,14 @@ export class IndexedDbStore implements PieceStore {
 
   private constructor(options: IndexedDbStoreOptions) {
     this.#options = { ...DEFAULTS, ...options };
-    this.#allowedBytes = options.quotaBytes;
-    this.#database = connect(options.name, () => {
-      this.#index.refresh(new Map());
-      this.#refreshedAt = 0;
+    this.#records = new RecordStore(options.name, options.quotaBytes, {
+      onGone: () => {
+        this.#refreshedAt = 0;
+      },
+      // Those of an oversized file stay in memory, as the page may not have read them yet.
+      onEvicted: (hash) => this.#memory.delete(hash),
     });
+    this.#index = this.#records.index;
     this.#memory = new ByteCache(this.#options.memoryBytes);
   }
 
@@ -107,7 +87,7 @@ export class IndexedDbStore implements PieceStore {
       const store = new IndexedDbStore(options);
       // The caller has its own, longer limit for this first read.
       await store.#refresh();
-      store.#database = withDeadline(store.#database, store.#options.deadlineMs);
+      store.#records.database = withDeadline(store.#records.database, store.#options.deadlineMs);
       return store;
     } catch (cause) {
       throw new RivuletError("storage-unavailable", `IndexedDB cannot be used here: ${cause}`, { cause });
@@ -116,7 +96,7 @@ export class IndexedDbStore implements PieceStore {
 
   async present(hashes: readonly string[], mayBeOutdated = false): Promise<ReadonlySet<string>> {
     const isOld = mayBeOutdated
-      ? this.#writtenBytes > this.#allowedBytes * RECOUNT_SHARE
+      ? this.#records.needsRecount
       : Date.now() - this.#refreshedAt >= this.#options.refreshMs;
     // Another tab may have stored the missing ones. If the index cannot be read, the known one is used.
     if (isOld && !this.#closing && !hashes.every((hash) => this.#has(hash)))
@@ -136,11 +116,12 @@ export class IndexedDbStore implements PieceStore {
   async put(hash: string, bytes: Uint8Array, fileBytes = 0): Promise<void> {
     if (this.#closing) return;
     const { pendingBytes } = this.#options;
+    const { allowedBytes } = this.#records;
     const own = ownBuffer(bytes);
     this.#reads.delete(hash);
     this.#remember(hash, own);
-    if (own.byteLength <= Math.min(this.#allowedBytes, pendingBytes - bytesOf(this.#pending)))
-      await this.#enqueue(hash, { bytes: own, isOversized: fileBytes > this.#allowedBytes });
+    if (own.byteLength <= Math.min(allowedBytes, pendingBytes - bytesOf(this.#pending)))
+      await this.#enqueue(hash, { bytes: own, isOversized: fileBytes > allowedBytes });
   }
 
   touch(hashes: readonly string[]): void {
@@ -164,7 +145,7 @@ export class IndexedDbStore implements PieceStore {
       this.#memory.clear();
       this.#index.refresh(new Map());
       // The browser may have closed the connection already.
-      await this.#database.close().catch(() => undefined);
+      await this.#records.database.close().catch(() => undefined);
     });
     return this.#closing;
   }
@@ -192,7 +173,7 @@ export class IndexedDbStore implements PieceStore {
   }
 
   #read(hash: string): Promise<Uint8Array | undefined> {
-    const read = get<unknown>(hash, this.#database.store)
+    const read = get<unknown>(hash, this.#records.database.store)
       .catch(() => undefined)
       .then((bytes) => {
         if (this.#reads.get(hash) !== read) return this.get(hash);
@@ -211,7 +192,7 @@ export class IndexedDbStore implements PieceStore {
     return read;
   }
 
-  async #enqueue(hash: string, write: Write): Promise<void> {
+  async #enqueue(hash: string, write: RecordWrite): Promise<void> {
     if (this.#isPaused) return;
     this.#pending.delete(hash);
     this.#pending.set(hash, write);
@@ -219,21 +200,10 @@ export class IndexedDbStore implements PieceStore {
     await this.#nextWrite;
   }
 
-  /** Reads the index again, deletes incomplete pieces, and evicts pieces when the store is over its quota. */
   #refresh(): Promise<void> {
     return this.#serially(async () => {
-      const { entries, strays } = await this.#database.store("readonly", readIndex);
-      this.#index.refresh(entries);
-      // No read waits for the browser's estimate.
-      void allowedBytes(this.#options.quotaBytes, this.#index.bytes).then((bytes) => {
-        this.#allowedBytes = bytes;
-      });
+      await this.#records.refresh();
       this.#refreshedAt = Date.now();
-      this.#writtenBytes = 0;
-      const changes = new Map<IDBValidKey, unknown>(strays.map((key) => [key, undefined]));
-      this.#evict(changes, this.#index.bytes - this.#allowedBytes);
-      // Reading may work where writing does not. The first `put` reports that.
-      if (changes.size > 0) await commit(this.#database, changes).catch(() => undefined);
     });
   }
 
@@ -243,30 +213,15 @@ export class IndexedDbStore implements PieceStore {
     this.#useTimer = undefined;
     this.#nextWrite = undefined;
     const batch = new Map(this.#pending);
-    this.#writtenBytes += bytesOf(batch);
-    const changes = new Map<IDBValidKey, unknown>();
-    for (const [hash, { bytes, isOversized }] of batch) {
-      changes.set(hash, bytes);
-      if (bytes) this.#index.use(hash, bytes.byteLength, isOversized);
-      else this.#index.delete(hash);
-    }
-    for (const hash of [...batch.keys(), ...this.#used]) changes.set(indexKey(hash), this.#index.get(hash));
+    const used = [...this.#used];
     this.#used.clear();
-    this.#evict(changes, this.#index.bytes - this.#allowedBytes);
-    const dropBatch = () => {
-      for (const hash of batch.keys()) this.#index.delete(hash);
-    };
     try {
-      if (this.#isPaused) dropBatch();
-      else if (changes.size > 0) {
-        await commit(this.#database, changes).catch(async (error: unknown) => {
-          if (isQuotaError(error)) await this.#makeRoom(batch);
-          await commit(this.#database, changes);
-        });
+      if (this.#isPaused) for (const hash of batch.keys()) this.#index.delete(hash);
+      else {
+        await this.#records.write(batch, used);
         if (bytesOf(batch) > 0) this.#pauseMs = FIRST_PAUSE_MS;
       }
     } catch (cause) {
-      dropBatch();
       // When only uses were lost, evictions are a little less accurate, and writing continues.
       if (batch.size > 0) this.#pause(cause);
     }
@@ -280,33 +235,4 @@ export class IndexedDbStore implements PieceStore {
     if (!this.#hasReported) this.#options.onProblem(writeProblem(cause));
     this.#hasReported = true;
   }
-
-  /** The browser's quota is smaller than ours, and it may free deleted bytes late: so more than needed is deleted. */
-  #makeRoom(batch: ReadonlyMap<string, Write>): Promise<void> {
-    const evicted = new Map<IDBValidKey, unknown>();
-    this.#evict(evicted, Math.max(2 * bytesOf(batch), this.#index.bytes / 8), batch);
-    return commit(this.#database, evicted);
-  }
-
-  #evict(changes: Map<IDBValidKey, unknown>, bytesToFree: number, except?: ReadonlyMap<string, Write>): void {
-    if (bytesToFree <= 0) return;
-    const index = this.#index;
-    const isOversized = (entry: { isOversized?: true }) => entry.isOversized === true;
-    const { bytes: heldBytes, oversizedBytes } = index;
-    const excessBytes = Math.min(bytesToFree, oversizedBytes - this.#allowedBytes * OVERSIZED_SHARE);
-    // These stay in memory, as the page may not have read them yet.
-    const oversized = index.evict(excessBytes, except, isOversized);
-    const others = index.evict(bytesToFree - (heldBytes - index.bytes), except);
-    for (const hash of others) this.#memory.delete(hash);
-    for (const hash of [...oversized, ...others]) {
-      changes.set(hash, undefined);
-      changes.set(indexKey(hash), undefined);
-    }
-  }
-}
-
-function bytesOf(writes: ReadonlyMap<string, Write>): number {
-  let sum = 0;
-  for (const { bytes } of writes.values()) sum += bytes?.byteLength ?? 0;
-  return sum;
 }
