@@ -23,9 +23,9 @@ describe("RecordWriter", () => {
   };
   for (const [who, open] of Object.entries(writers))
     for (const [what, estimate, kept] of [
-      ["half of what the site's data leaves of the browser's quota", { quota: 400, usage: 300 }, [3, 4]],
-      ["its own quota where the browser states none", {}, [1, 2, 3, 4]],
-      ["its own quota where the browser refuses an estimate", undefined, [1, 2, 3, 4]],
+      ["half of what the site's data leaves of the browser's quota", { quota: 400, usage: 300 }, 2],
+      ["its own quota where the browser states none", {}, 4],
+      ["its own quota where the browser refuses an estimate", undefined, 4],
     ] as const)
       it(`${who} ${what}`, async () => {
         const name = newDatabase();
@@ -43,7 +43,7 @@ describe("RecordWriter", () => {
           if ("close" in writer) await writer.close();
         });
         const store = await openQuietly({ name });
-        present(await store.present([1, 2, 3, 4].map(hashOf)), [...kept]);
+        equal((await store.present([1, 2, 3, 4].map(hashOf))).size, kept);
         await store.close();
       });
 

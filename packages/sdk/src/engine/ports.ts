@@ -102,6 +102,10 @@ export interface PieceStore {
   put(hash: string, bytes: Uint8Array, fileBytes?: number): Promise<void>;
   /** Marks stored pieces as recently used, as `get` does; for callers that got the bytes elsewhere. */
   touch(hashes: readonly string[]): void;
+  /** This page plays the segment. A store on disk spares the first ones of a `title`, which is any value that identifies it. */
+  played?(hash: string, title: unknown): void;
+  /** Sets the one listener, which is called whenever bytes may have gone: evicted, not written, or removed by somebody else. */
+  watch?(onChange: () => void): void;
   delete(hash: string): Promise<void>;
   /** Releases memory and handles; what is on disk stays. */
   close(): Promise<void>;

@@ -52,11 +52,15 @@ export function localContent(parts: LocalContentParts) {
   const { content, geometry, pieces, segments, stored, engine, input, onClose } = parts;
   const has = (piece: number) => engine.have(content)?.has(piece) ?? false;
 
+  const hadOf = (resource: number) =>
+    geometry.hasResource(resource) ? piecesIn(geometry.piecesOf(resource)).filter(has) : [];
+  const reportMissing = async (had: readonly number[]) => {
+    for (const piece of await pieces.missing(had)) input({ type: "lost", content, piece });
+  };
+
   // Browsers clear storage as a whole. Detected one by one, each lost piece would cost an origin request.
   pieces.onLost = async (lost) => {
-    if (!geometry.has(lost)) return;
-    const had = piecesIn(geometry.piecesOf(geometry.resourceOf(lost))).filter(has);
-    for (const piece of await pieces.missing(had)) input({ type: "lost", content, piece });
+    if (geometry.has(lost)) await reportMissing(hadOf(geometry.resourceOf(lost)));
   };
 
   return {
@@ -101,6 +105,13 @@ export function localContent(parts: LocalContentParts) {
         .save(resource, (piece) => pieces.read(piece))
         .then((isStored) => isStored && offer())
         .catch(() => undefined);
+    },
+    /** Stops offering the segments that the store has lost. One that is still in memory is checked again at the next call. */
+    async dropEvicted(): Promise<void> {
+      const evicted = await segments.evicted();
+      if (evicted.length === 0) return;
+      await reportMissing(evicted.flatMap(hadOf));
+      for (const resource of evicted) if (hadOf(resource).length === 0) segments.forget(resource);
     },
     close(): void {
       input({ type: "content-removed", content });

@@ -106,6 +106,11 @@ export class LocalEngine implements RunningEngine {
     const piecesOf = (content: ContentId) => this.contents.get(content)?.pieces;
     const perform = performBesideEngine({ input, piecesOf, connections }, listener.perform);
     this.#runner = new EngineRunner({ engine: this.#engine, perform, now, afterPage: parts.afterPage });
+    void parts.store.then((store) =>
+      store.watch?.(() => {
+        for (const content of this.contents.values()) content.dropEvicted().catch(() => undefined);
+      }),
+    );
   }
 
   readonly input = (input: Input): void => {

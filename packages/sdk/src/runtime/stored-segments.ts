@@ -26,6 +26,8 @@ export type SegmentReads = ByteCache<
 export class StoredSegments {
   readonly #parts: StoredSegmentsParts;
   readonly #cached = new WeakMap<Resource, string>();
+  /** By resource, the keys of the segments that were saved or found in the store. */
+  readonly #watched = new Map<number, string>();
 
   constructor(parts: StoredSegmentsParts) {
     this.#parts = parts;
@@ -43,6 +45,8 @@ export class StoredSegments {
     const { first, count } = geometry.piecesOf(resource);
     if (!disk) return false;
     disk.touch([key]);
+    disk.played?.(key, this);
+    this.#watched.set(resource, key);
     if ((await disk.present([key], true)).size > 0) return true;
     const pieces = await Promise.all(Array.from({ length: count }, (_, at) => read(first + at)));
     if (!pieces.every((piece) => piece !== undefined)) return false;
@@ -52,11 +56,35 @@ export class StoredSegments {
 
   /** For each piece, whether it is here. */
   async present(pieces: readonly number[], names: readonly string[]): Promise<boolean[]> {
-    const files = pieces.map((piece) => this.#fileOf(piece));
-    const keys = new Map(Array.from(new Set(files), (file) => [file, keyOf(file)]));
-    const stored = await this.#parts.disk?.present([...keys.values(), ...names], true);
+    const { geometry, disk } = this.#parts;
+    const resources = pieces.map((piece) => geometry.resourceOf(piece));
+    const files = resources.map((resource) => geometry.resource(resource));
+    const keys = new Map(
+      Array.from(new Set(resources), (resource) => [resource, keyOf(geometry.resource(resource))]),
+    );
+    const stored = await disk?.present([...keys.values(), ...names], true);
     const isStored = (key = "") => stored?.has(key) ?? false;
-    return files.map((file, at) => this.#cached.has(file) || isStored(keys.get(file)) || isStored(names[at]));
+    for (const [resource, key] of keys) if (isStored(key)) this.#watched.set(resource, key);
+    return resources.map(
+      (resource, at) =>
+        this.#cached.has(files[at] as Resource) || isStored(keys.get(resource)) || isStored(names[at]),
+    );
+  }
+
+  /** The resources that the store no longer has, or has not written. Each is returned until it is passed to `forget`. */
+  async evicted(): Promise<number[]> {
+    const { geometry, disk } = this.#parts;
+    if (!disk || this.#watched.size === 0) return [];
+    const watched = [...this.#watched];
+    const stored = await disk.present([...this.#watched.values()], true);
+    for (const [resource] of watched) if (!geometry.hasResource(resource)) this.forget(resource);
+    return watched
+      .filter(([resource, key]) => !stored.has(key) && geometry.hasResource(resource))
+      .map(([resource]) => resource);
+  }
+
+  forget(resource: number): void {
+    this.#watched.delete(resource);
   }
 
   async read(piece: number, name: string): Promise<Uint8Array | undefined> {

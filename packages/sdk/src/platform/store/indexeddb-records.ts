@@ -32,9 +32,14 @@ export const HEADS = "worker:heads";
 /** The stored files of prefetched pages (site/service-worker/next-pages.ts). */
 export const NEXT_PAGES = "worker:next-pages";
 
-/** The records with this prefix, by the rest of their keys. It must end in a colon: `;` is the next character. */
+/** The keys with this prefix. It must end in a colon: `;` is the next character. */
+export function rangeUnder(prefix: string): IDBKeyRange {
+  return IDBKeyRange.bound(prefix, `${prefix.slice(0, -1)};`);
+}
+
+/** The records with this prefix, by the rest of their keys. */
 export async function recordsUnder(store: IDBObjectStore, prefix: string): Promise<[string, unknown][]> {
-  const range = IDBKeyRange.bound(prefix, `${prefix.slice(0, -1)};`);
+  const range = rangeUnder(prefix);
   const [keys, values] = await Promise.all([
     promisifyRequest(store.getAllKeys(range)),
     promisifyRequest<unknown[]>(store.getAll(range)),
@@ -170,16 +175,12 @@ export class PieceIndex {
   }
 
   /** Removes the least recently used pieces until this many bytes are free, and returns their hashes. */
-  evict(
-    bytesToFree: number,
-    except?: ReadonlyMap<string, unknown>,
-    only?: (entry: IndexEntry) => boolean,
-  ): string[] {
+  evict(bytesToFree: number, mayEvict: (hash: string, entry: IndexEntry) => boolean): string[] {
     const evicted: string[] = [];
     let left = bytesToFree;
     for (const [hash, entry] of this.#entries) {
       if (left <= 0) break;
-      if (except?.has(hash) || only?.(entry) === false) continue;
+      if (!mayEvict(hash, entry)) continue;
       left -= entry.sizeBytes;
       this.delete(hash);
       evicted.push(hash);

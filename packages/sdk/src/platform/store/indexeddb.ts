@@ -66,6 +66,7 @@ export class IndexedDbStore implements PieceStore {
   #pausedUntil = 0;
   #pauseMs = FIRST_PAUSE_MS;
   #hasReported = false;
+  #onChange: (() => void) | undefined;
   #closing: Promise<void> | undefined;
 
   private constructor(options: IndexedDbStoreOptions) {
@@ -73,6 +74,7 @@ export class IndexedDbStore implements PieceStore {
     this.#records = new RecordStore(options.name, options.quotaBytes, {
       onGone: () => {
         this.#refreshedAt = 0;
+        this.#onChange?.();
       },
       // Those of an oversized file stay in memory, as the page may not have read them yet.
       onEvicted: (hash) => this.#memory.delete(hash),
@@ -95,9 +97,7 @@ export class IndexedDbStore implements PieceStore {
   }
 
   async present(hashes: readonly string[], mayBeOutdated = false): Promise<ReadonlySet<string>> {
-    const isOld = mayBeOutdated
-      ? this.#records.needsRecount
-      : Date.now() - this.#refreshedAt >= this.#options.refreshMs;
+    const isOld = mayBeOutdated ? this.#records.needsRecount : this.#isIndexOld;
     // Another tab may have stored the missing ones. If the index cannot be read, the known one is used.
     if (isOld && !this.#closing && !hashes.every((hash) => this.#has(hash)))
       await this.#refresh().catch(() => undefined);
@@ -120,8 +120,9 @@ export class IndexedDbStore implements PieceStore {
     const own = ownBuffer(bytes);
     this.#reads.delete(hash);
     this.#remember(hash, own);
-    if (own.byteLength <= Math.min(allowedBytes, pendingBytes - bytesOf(this.#pending)))
+    if (!this.#isPaused && own.byteLength <= Math.min(allowedBytes, pendingBytes - bytesOf(this.#pending)))
       await this.#enqueue(hash, { bytes: own, isOversized: fileBytes > allowedBytes });
+    else this.#onChange?.();
   }
 
   touch(hashes: readonly string[]): void {
@@ -131,12 +132,20 @@ export class IndexedDbStore implements PieceStore {
     }
   }
 
+  played(hash: string, title: unknown): void {
+    this.#records.beginnings.add(hash, title);
+  }
+
+  watch(onChange: () => void): void {
+    this.#onChange = onChange;
+  }
+
   async delete(hash: string): Promise<void> {
     if (this.#closing) return;
     this.#reads.delete(hash);
     this.#memory.delete(hash);
     this.#index.delete(hash);
-    await this.#enqueue(hash, { bytes: undefined });
+    if (!this.#isPaused) await this.#enqueue(hash, { bytes: undefined });
   }
 
   close(): Promise<void> {
@@ -152,6 +161,10 @@ export class IndexedDbStore implements PieceStore {
 
   get #isPaused(): boolean {
     return Date.now() < this.#pausedUntil;
+  }
+
+  get #isIndexOld(): boolean {
+    return Date.now() - this.#refreshedAt >= this.#options.refreshMs;
   }
 
   #has(hash: string): boolean {
@@ -185,7 +198,10 @@ export class IndexedDbStore implements PieceStore {
           this.#remember(hash, bytes);
           return bytes;
         }
-        if (entry) void this.delete(hash);
+        if (!entry) return undefined;
+        void this.delete(hash);
+        // Whoever has removed it, another tab or `forget`, has probably removed more.
+        if (this.#isIndexOld && !this.#closing) this.#refresh().catch(() => undefined);
         return undefined;
       });
     this.#reads.set(hash, read);
@@ -193,7 +209,6 @@ export class IndexedDbStore implements PieceStore {
   }
 
   async #enqueue(hash: string, write: RecordWrite): Promise<void> {
-    if (this.#isPaused) return;
     this.#pending.delete(hash);
     this.#pending.set(hash, write);
     this.#nextWrite ??= this.#serially(() => this.#write());
@@ -204,6 +219,7 @@ export class IndexedDbStore implements PieceStore {
     return this.#serially(async () => {
       await this.#records.refresh();
       this.#refreshedAt = Date.now();
+      this.#onChange?.();
     });
   }
 
@@ -227,6 +243,7 @@ export class IndexedDbStore implements PieceStore {
     }
     // A newer write of the same piece stays.
     for (const [hash, write] of batch) if (this.#pending.get(hash) === write) this.#pending.delete(hash);
+    this.#onChange?.();
   }
 
   #pause(cause: unknown): void {

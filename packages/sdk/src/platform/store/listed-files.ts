@@ -1,6 +1,6 @@
 import { promisifyRequest } from "idb-keyval";
 import { connect } from "./connection.ts";
-import { CATALOGUE, DATABASE, recordsUnder } from "./indexeddb-records.ts";
+import { CATALOGUE, DATABASE, rangeUnder, recordsUnder, SEGMENT } from "./indexeddb-records.ts";
 
 /*
  * The database as a Service Worker uses it: it writes the records under `worker:` and only reads pieces. This is
@@ -108,6 +108,17 @@ export async function readRecords(key: string): Promise<ReadonlyMap<string, unkn
 export async function readPieces(hashes: readonly string[]): Promise<(Uint8Array | undefined)[]> {
   const values = await read(hashes);
   return values.map((value) => (value instanceof Uint8Array ? value : undefined));
+}
+
+/**
+ * The keys of the stored segments, with their prefix. Their bytes are not read.
+ * @throws DOMException when storage is forbidden.
+ */
+export async function storedSegmentKeys(): Promise<Set<string>> {
+  const keys = await store("readonly", (records) =>
+    promisifyRequest(records.getAllKeys(rangeUnder(SEGMENT))),
+  );
+  return new Set(keys.map(String));
 }
 
 /**

@@ -4,6 +4,7 @@ import type { PieceStore } from "../../engine/ports.ts";
 /** Keeps pieces until the page ends. */
 export class MemoryStore implements PieceStore {
   readonly #pieces: ByteCache<string>;
+  #onChange: (() => void) | undefined;
   isClosed = false;
 
   constructor(options: { readonly quotaBytes: number }) {
@@ -25,6 +26,11 @@ export class MemoryStore implements PieceStore {
 
   async put(hash: string, bytes: Uint8Array): Promise<void> {
     if (!this.isClosed) this.#pieces.put(hash, ownBuffer(bytes));
+    this.#onChange?.();
+  }
+
+  watch(onChange: () => void): void {
+    this.#onChange = onChange;
   }
 
   touch(hashes: readonly string[]): void {

@@ -51,9 +51,12 @@ async function openInTime(opening: Promise<IndexedDbStore>, timeoutMs: number): 
 /** Keeps pieces in memory while a slow disk opens, and moves them there when it has. */
 function lateStore(memory: MemoryStore, opening: Promise<PieceStore | undefined>): PieceStore {
   let store: PieceStore = memory;
+  let onChange: (() => void) | undefined;
+  memory.watch(() => onChange?.());
   void opening.then((disk) => {
     if (!disk || memory.isClosed) return disk?.close();
     store = disk;
+    disk.watch?.(() => onChange?.());
     // All in one task, so that no read finds a piece in neither store.
     for (const [hash, bytes] of memory.pieces) void disk.put(hash, bytes);
     return memory.close();
@@ -63,6 +66,10 @@ function lateStore(memory: MemoryStore, opening: Promise<PieceStore | undefined>
     get: (hash) => store.get(hash),
     put: (hash, bytes, fileBytes) => store.put(hash, bytes, fileBytes),
     touch: (hashes) => store.touch(hashes),
+    played: (hash, title) => store.played?.(hash, title),
+    watch: (listener) => {
+      onChange = listener;
+    },
     delete: (hash) => store.delete(hash),
     close: () => store.close(),
   };

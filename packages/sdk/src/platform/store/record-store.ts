@@ -1,3 +1,4 @@
+import { Beginnings } from "./beginnings.ts";
 import { type Connection, connect } from "./connection.ts";
 import { commit, indexKey, isQuotaError, PieceIndex, readIndex } from "./indexeddb-records.ts";
 
@@ -14,6 +15,8 @@ type Batch = ReadonlyMap<string, RecordWrite>;
 const RECOUNT_SHARE = 1 / 4;
 /** When the store is full, files that are larger than its quota keep this share of it. */
 const OVERSIZED_SHARE = 1 / 4;
+/** A page's own writes do not evict the beginning of its title, up to this share of the quota. */
+const BEGINNING_SHARE = 1 / 2;
 
 interface RecordStoreListener {
   /** The database was deleted, or the browser has closed it. */
@@ -28,6 +31,7 @@ interface RecordStoreListener {
  */
 export class RecordStore {
   readonly index = new PieceIndex(Date.now);
+  readonly beginnings = new Beginnings();
   database: Connection;
   /** `quotaBytes`, or less where the browser's quota is small. */
   allowedBytes: number;
@@ -110,8 +114,10 @@ export class RecordStore {
     const { index } = this;
     const { bytes: heldBytes, oversizedBytes } = index;
     const excessBytes = Math.min(bytesToFree, oversizedBytes - this.allowedBytes * OVERSIZED_SHARE);
-    const oversized = index.evict(excessBytes, except, (entry) => entry.isOversized === true);
-    const others = index.evict(bytesToFree - (heldBytes - index.bytes), except);
+    const beginning = this.beginnings.within(this.allowedBytes * BEGINNING_SHARE, index);
+    const mayEvict = (key: string) => !except?.has(key) && !beginning.has(key);
+    const oversized = index.evict(excessBytes, (key, entry) => entry.isOversized === true && mayEvict(key));
+    const others = index.evict(bytesToFree - (heldBytes - index.bytes), mayEvict);
     for (const key of others) this.#listener.onEvicted?.(key);
     for (const key of [...oversized, ...others]) changes.set(key, undefined).set(indexKey(key), undefined);
   }

@@ -13,14 +13,18 @@ export class RecordWriter {
     this.#signal = signal;
   }
 
-  /** @throws DOMException when storage is forbidden or full. */
-  put(key: string, bytes: Uint8Array): Promise<void> {
+  /**
+   * `title`: that of the segment, whose beginning later writes do not evict.
+   * @throws DOMException when storage is forbidden or full.
+   */
+  put(key: string, bytes: Uint8Array, title?: string): Promise<void> {
     const records = this.#records;
     return this.#serially(async () => {
       this.#signal.throwIfAborted();
       if (records.needsRecount) await records.refresh();
       await records.estimated;
       this.#signal.throwIfAborted();
+      records.beginnings.add(key, title);
       const isStored = records.index.get(key);
       records.index.use(key, bytes.byteLength);
       await records.write(new Map(isStored ? [] : [[key, { bytes }]]), [key]);
