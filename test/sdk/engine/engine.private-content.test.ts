@@ -153,6 +153,17 @@ fullTest("all pieces of a peer that is 900 segments ahead are known when we get 
   assert.equal(other.copies(second, film[899] as Resource), 1);
 });
 
+fullTest("a new peer learns of all segments of an hour in 2 s, also of the first", () => {
+  const [one, other] = [new Visitor(1), new Visitor(2)];
+  const [first, second] = [one.opensTitle(SWARM), other.opensTitle(SWARM)];
+  const film = segments(1800, 1);
+  one.adopts(first, ...film);
+  other.learns(second, ...film);
+  connect(one, other);
+  exchange([one, other], 10);
+  assert.equal(other.engine.pieceCountOf(one.id, second.content), film.length);
+});
+
 fullTest("sharing continues over more segments than a file list holds, in a window of constant size", () => {
   const { one, other, first, second, talk } = viewers();
   for (let from = 0; from < 2 * MAX_LISTED_FILES; from += 500) {

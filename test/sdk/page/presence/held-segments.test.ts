@@ -25,7 +25,7 @@ const stored = async () => ({ pieces: [], isStored: true });
 test("once memory is full, each segment is spilled once and handed over once", async () => {
   assert.equal((await hold(2, stored)).spills, 0);
   assert.deepEqual(await hold(4, stored), { spills: 4, taken: ["0 disk", "1 disk", "2 memory", "3 memory"] });
-  assert.equal((await hold(1000, stored)).taken.length, 900);
+  assert.equal((await hold(1900, stored)).taken.length, 1800);
 });
 
 test("a segment that reaches the disk after the engine has started is handed over then", async () => {

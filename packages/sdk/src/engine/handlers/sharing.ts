@@ -251,10 +251,9 @@ function offerWanted(state: EngineState, { peer, bridge }: Bridged): void {
   sendAll(state, peer, bridge.ours.flush());
 }
 
-function restartList(state: EngineState, to: Bridged): void {
-  to.bridge.ours.restart();
-  sendAll(state, to.peer, to.bridge.ours.state());
-  offerWanted(state, to);
+function restartList(state: EngineState, { peer, bridge }: Bridged): void {
+  bridge.ours.restart(bridge.theirs.wanted());
+  sendAll(state, peer, bridge.ours.state());
 }
 
 function sendAll(state: EngineState, peer: Peer, frames: readonly Frame[]): void {

@@ -23,7 +23,7 @@ interface Source {
 
 /** This many of the largest files that we have of a content are listed unasked; the others once the peer wants them. */
 const MAX_UNASKED_FILES = 1024;
-/** The same for all contents together. */
+/** The same for all contents together, and for a title: a player waits only for segments that a peer has listed. */
 const MAX_ALL_UNASKED_FILES = 2 * MAX_UNASKED_FILES;
 /** A longer list is restarted, while there is still room for the files that are needed meanwhile. */
 const CROWDED_FILES = (3 * MAX_LISTED_FILES) / 4;
@@ -95,17 +95,19 @@ export class OwnFileList {
       this.#indexOf(source, resource);
   }
 
-  /** Starts the list again, with only the files that matter now. `state` has to follow. */
-  restart(): void {
+  /**
+   * Starts the list again, with only the files that matter now. `state` has to follow.
+   * @param wanted by the peer. They come first: it would fall back to the origin for one that only a later frame lists.
+   */
+  restart(wanted: readonly { readonly handle: number; readonly resource: number }[] = []): void {
     this.#restarts = true;
     this.#indices.clear();
     this.#evicted.clear();
     this.#newFiles.length = 0;
     this.#newPieces.length = 0;
-    for (const source of this.#sources.values()) {
-      source.indices.clear();
-      this.#listOffered(source);
-    }
+    for (const source of this.#sources.values()) source.indices.clear();
+    for (const { handle, resource } of wanted) this.offer(handle, resource);
+    for (const source of this.#sources.values()) this.#listOffered(source);
   }
 
   /** All that the peer does not know yet, and what we want and fetch. */
@@ -212,8 +214,9 @@ export class OwnFileList {
   }
 
   #listOffered(source: Source): void {
+    const most = source.files.geometry.isPrivate ? MAX_ALL_UNASKED_FILES : MAX_UNASKED_FILES;
     for (const resource of source.files.offered()) {
-      if (source.indices.size >= MAX_UNASKED_FILES || this.#indices.size >= MAX_ALL_UNASKED_FILES) return;
+      if (source.indices.size >= most || this.#indices.size >= MAX_ALL_UNASKED_FILES) return;
       this.#indexOf(source, resource);
     }
   }

@@ -47,7 +47,7 @@ const SILENT_SOURCE_MS = minute;
 const MINOR_SHARE = 1 / 10;
 
 /** The sliding window of a private content, in resources. One file list offers all of them. */
-export const MAX_PRIVATE_RESOURCES = 1000;
+export const MAX_PRIVATE_RESOURCES = 2000;
 
 /** The transfer of one content: its pieces, its wants and its origin requests. It plans, but never sends anything. */
 export class ContentTransfer implements TransferState {

@@ -4,8 +4,8 @@ import type { KeptDetails } from "../../client/segments/playback.ts";
 const MAX_MEMORY_BYTES = 24 * MIB;
 /** A slow disk, or a script that never loads, holds no more than this in memory. */
 const MAX_SPILLING_BYTES = 96 * MIB;
-/** The engine holds 1,000 segments of a title. */
-const MAX_SPILLED = 900;
+/** The engine holds 2,000 segments of a title. */
+const MAX_SPILLED = 1800;
 
 export interface HeldSegment {
   readonly url: string;

@@ -28,12 +28,6 @@ import type { PageSwarms } from "./page-swarms.ts";
 
 export { VERSION as version } from "../../base/version.ts";
 
-/**
- * Of the quota, for one title. Newcomers need its beginning, and while they download that, the viewer's next segments must not
- * evict it. This also bounds what a viewer writes for a peer that never comes.
- */
-const TITLE_SHARE = 1 / 2;
-
 /** See `VisitState`. */
 interface SpillVisit {
   readonly options: GivenOptions;
@@ -45,14 +39,6 @@ export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms
   const writer = new RecordWriter(DATABASE, quotaBytes, page.signal);
   const index = openSegmentIndex();
   let last = { viewing: 0, loadedAt: Number.NEGATIVE_INFINITY };
-  /** By title. */
-  const storedBytes = new Map<string, number>();
-
-  const reserve = (title: string, sizeBytes: number): boolean => {
-    const total = (storedBytes.get(title) ?? 0) + sizeBytes;
-    storedBytes.set(title, total);
-    return mayStore(options) && total <= quotaBytes * TITLE_SHARE;
-  };
 
   const addToIndex = async (loaded: IndexedSegment): Promise<void> => {
     const known = await index.get(loaded.key);
@@ -89,8 +75,8 @@ export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms
       { names, service: service ?? NO_RULES, canReadHttpCache },
     );
     const isStored = placed.keptIn !== "http-cache";
-    if (isStored && !reserve(names.title, sizeBytes)) return undefined;
-    if (isStored) await writer.put(SEGMENT + toHex(file.root), body);
+    if (isStored && !mayStore(options)) return undefined;
+    if (isStored) await writer.put(SEGMENT + toHex(file.root), body, names.title);
     if (service && mayStore(options) && !page.signal.aborted)
       await addToIndex({ ...placed, urlHash, viewing, loadedAt: Date.now() });
     return { pieces, isStored };

@@ -34,8 +34,8 @@ export interface SegmentIndex {
   delete(key: string): Promise<void>;
 }
 
-/** More than the default quota holds of any video. */
-const MAX_SEGMENTS = 8192;
+/** A quota of 2 GiB in segments of 128 KiB. */
+const MAX_SEGMENTS = 16_384;
 /** Counting the entries reads them all, so only one in this many writes does. */
 const TRIM_EVERY = 256;
 
