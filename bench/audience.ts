@@ -10,7 +10,7 @@ const MAX_RECOVERY_TRIES = 45;
 const NEWCOMERS = 250;
 const UNFINISHED_BODIES = 500;
 const USAGE =
-  "npm run bench -- audience [--viewers 5000] [--processes 1] [--seconds 30] [--rate 500] [--signed] [--parts] [--unlisted]";
+  "npm run bench -- audience [--viewers 5000] [--processes 1] [--seconds 30] [--rate 500] [--signed] [--parts] [--unlisted] [--watched 8] [--titles 200]";
 
 const setup = readArguments(() => {
   const text = (value: string) => ({ type: "string", default: value }) as const;
@@ -23,6 +23,8 @@ const setup = readArguments(() => {
       signed: { type: "boolean" },
       parts: { type: "boolean" },
       unlisted: { type: "boolean" },
+      watched: { type: "string" },
+      titles: text("200"),
     },
   });
   return {
@@ -33,6 +35,8 @@ const setup = readArguments(() => {
     isSigned: values.signed === true,
     hasParts: values.parts === true,
     isUnlisted: values.unlisted === true,
+    watched: values.watched === undefined ? 0 : positiveInteger(values.watched),
+    titles: positiveInteger(values.titles),
   };
 }, USAGE);
 
@@ -47,12 +51,14 @@ function note(some: Record<string, number>): void {
 const event = await startEvent(setup);
 try {
   const arrivalSeconds = setup.viewers / setup.arrivalsPerSecond;
+  const idleCpuMs = event.cpuMs();
   event.crowd.arrive(setup.viewers, arrivalSeconds * 1000);
   const allInSeconds = await event.allIn();
   const { requests, inTime, segments } = event.crowd.counts;
   note({
     arrivalSeconds,
     allInSeconds,
+    cpuMsPerJoin: (event.cpuMs() - idleCpuMs) / setup.viewers,
     requestsPerJoin: requests / setup.viewers,
     hashesInTimeWhileJoining: inTime / segments,
   });
@@ -65,7 +71,10 @@ try {
     cdnRequestsPerViewerMinute: steady.cdnRequests,
     hashesInTime: steady.inTime,
     stunAnswered: steady.stunAnswered,
+    liveHeapMb: await event.heapMb(),
   });
+  const { swarms, accepted, refused } = event.crowd.watched;
+  if (setup.watched > 0) note({ watchedSwarms: swarms, watchedAccepted: accepted, watchedRefused: refused });
 
   const crashedAtMs = performance.now();
   await event.crash();

@@ -26,7 +26,7 @@ export class Crowd {
   #stunOwed = 0;
 
   constructor(
-    stream: Pick<Audience, "ports" | "folder" | "isSigned" | "packager">,
+    stream: Pick<Audience, "ports" | "folder" | "isSigned" | "packager" | "catalogue">,
     stunPorts: readonly number[],
   ) {
     const agent = new Agent({ keepAlive: true, maxSockets: 256 });
@@ -43,7 +43,14 @@ export class Crowd {
 
   /** How many are welcomed and in their swarms. */
   get inside(): number {
-    return this.viewers.reduce((sum, { isIn }) => sum + Number(isIn), 0);
+    return this.viewers.reduce((sum, { isSettled }) => sum + Number(isSettled), 0);
+  }
+
+  /** The swarms of watched titles that have a member, and the memberships that the server has accepted and refused. */
+  get watched(): Record<"swarms" | "accepted" | "refused", number> {
+    const all = this.viewers.flatMap(({ isHolding }) => [...isHolding]);
+    const held = all.filter(([, isMember]) => isMember).map(([content]) => content);
+    return { swarms: new Set(held).size, accepted: held.length, refused: all.length - held.length };
   }
 
   arrive(count: number, withinMs: number): void {

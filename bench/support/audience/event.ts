@@ -11,6 +11,7 @@ import { RedisServer } from "../../../test/support/redis-server.ts";
 import { sum } from "../results.ts";
 import { cpuTimeMs, peakRssBytes } from "../signaling/process-stat.ts";
 import { startServer, type TestServer } from "../signaling/servers.ts";
+import { Catalogue } from "./catalogue.ts";
 import { Crowd } from "./crowd.ts";
 import { Packager } from "./packager.ts";
 import { SITE } from "./viewer.ts";
@@ -29,10 +30,21 @@ export interface EventSetup {
   readonly hasParts?: boolean;
   /** The server finds no playlist, so it pushes nothing. */
   readonly isUnlisted?: boolean;
+  /** Each viewer seeds `watched` of a catalogue's `titles`. */
+  readonly watched?: number;
+  readonly titles?: number;
 }
 
 /** The README's set-up for a live stream: a packager's folder, a CDN, and the built server, which is full with these viewers. */
-export async function startEvent({ viewers, processes, isSigned, ...stream }: EventSetup) {
+export async function startEvent({
+  viewers,
+  processes,
+  isSigned,
+  watched = 0,
+  titles = 0,
+  ...stream
+}: EventSetup) {
+  const catalogue = new Catalogue({ titles, watched });
   const home = mkdtempSync(join(tmpdir(), "rivulet-event-"));
   const [video, keyFile] = [join(home, "video"), join(home, "key.pem")];
   mkdirSync(video);
@@ -67,7 +79,7 @@ export async function startEvent({ viewers, processes, isSigned, ...stream }: Ev
     servers.push(await start(n));
   }
   const packager = new Packager(video, stream);
-  const crowd = new Crowd({ ports, folder, isSigned, packager }, stunPorts);
+  const crowd = new Crowd({ ports, folder, isSigned, packager, catalogue }, stunPorts);
   let isOnAir = true;
   const timer = setInterval(() => isOnAir && crowd.play(packager.publish()), packager.durationMs);
   const look = () => ({
@@ -80,6 +92,13 @@ export async function startEvent({ viewers, processes, isSigned, ...stream }: Ev
   return {
     crowd,
     peakRssMb: () => Math.max(...servers.map(({ pid }) => peakRssBytes(pid))) / 1e6,
+    /** Of the largest process, after garbage collection. */
+    async heapMb(): Promise<number> {
+      const all = await Promise.all(servers.map((server) => server.memory()));
+      return Math.max(...all.map(({ heapBytes }) => heapBytes)) / 1e6;
+    },
+    /** Of all processes, since each has started. */
+    cpuMs: () => sum(look().cpuMs),
     setOnAir(value: boolean): void {
       isOnAir = value;
     },

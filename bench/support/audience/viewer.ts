@@ -1,10 +1,11 @@
 import { type Agent, request } from "node:http";
 import { type SegmentQuery, TICKET_HEADER } from "@rivulet/sdk/content";
-import type { ClientMessage, ContentId, PeerId, Random } from "@rivulet/sdk/protocol";
+import type { AnnounceMessage, ClientMessage, ContentId, PeerId, Random } from "@rivulet/sdk/protocol";
 import { contentNo, identity } from "../../../test/support/signaling/identities.ts";
 import { addressNo, signalsOf } from "../capacity/viewer-messages.ts";
 import { FrameSocket } from "../signaling/frame-socket.ts";
 import { textFrame } from "../signaling/frames.ts";
+import type { Catalogue } from "./catalogue.ts";
 import { type Packager, SEGMENT_BYTES } from "./packager.ts";
 
 export const SITE = "https://www.example";
@@ -26,6 +27,7 @@ export interface Audience {
   readonly folder: string;
   readonly isSigned: boolean;
   readonly packager: Packager;
+  readonly catalogue: Catalogue;
   /** A proxy's connections. */
   readonly agent: Agent;
   readonly random: Random;
@@ -38,6 +40,9 @@ export interface Audience {
 export class Viewer {
   /** Welcomed, and in its swarms. */
   isIn = false;
+  /** For each swarm of a watched title that the server has responded about: whether it is a member. */
+  readonly isHolding = new Map<ContentId, boolean>();
+  readonly #watched: readonly AnnounceMessage[];
   readonly #n: number;
   readonly #audience: Audience;
   #socket: FrameSocket | undefined;
@@ -55,7 +60,13 @@ export class Viewer {
   constructor(n: number, audience: Audience) {
     this.#n = n;
     this.#audience = audience;
+    this.#watched = audience.catalogue.drawAnnounces(audience.random);
     this.#connect();
+  }
+
+  /** It is in, and the server has responded to all its announces. */
+  get isSettled(): boolean {
+    return this.isIn && this.isHolding.size === this.#watched.length;
   }
 
   /** Its player has found this segment in the playlist. */
@@ -88,6 +99,7 @@ export class Viewer {
     };
     const retry = () => {
       this.isIn = false;
+      this.isHolding.clear();
       later(this.#retryMs * random.next(), () => this.#hasLeft || this.#connect());
       this.#retryMs = Math.min(2000, 2 * this.#retryMs);
     };
@@ -115,6 +127,9 @@ export class Viewer {
     const message = JSON.parse(text);
     if (message.type === "welcome") this.#welcomed(socket, message);
     if (message.type === "introduce") this.#signal("answer", message.from, message.content);
+    const content = message.type === "peers" ? message.content : message.about?.content;
+    if (content && !SWARMS.includes(content))
+      return void this.isHolding.set(content, message.type === "peers");
     if (message.type !== "peers") return;
     if (!this.isIn) this.#every(socket, message.intervalMs, () => this.#announce());
     this.isIn = true;
@@ -177,6 +192,7 @@ export class Viewer {
         complete: false,
         file: true,
       });
+    for (const announce of this.#watched) this.#send(announce);
   }
 
   #signal(type: "offer" | "answer", to: PeerId, content: ContentId): void {
