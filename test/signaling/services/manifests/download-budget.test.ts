@@ -9,6 +9,8 @@ import { cdn, titleStage } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 const SIZE = 1000;
+/** An hour in segments of 4 s. */
+const STORED = Array.from({ length: 900 }, (_, n) => `${n}.ts`);
 const byPath = ({ pathname }: URL) => pathname.padEnd(SIZE);
 const report = (folder: string, files: string[], more = {}) => [
   { folder, files, originBytes: 0, peerBytes: 0, ...more },
@@ -68,6 +70,16 @@ test("viewers of one playlist count as having a segment on any of its CDNs, but 
   assert.deepEqual(other.downloads(), ["/b/720p/0.ts"]);
 });
 
+test("a report of stored segments costs the origin no request, and a newcomer gets their hashes", async (t) => {
+  const origin = await cdn(t, byPath);
+  const { post } = await titleStage(t, [origin.url]);
+  await post([], { viewer: "holder", waiting: false, loaded: report(`${origin.url}/`, STORED) });
+  assert.deepEqual(origin.requests, []);
+  for (const path of ["/0.ts", "/899.ts"]) assert.deepEqual(Object.keys(await post([path])), [path]);
+  assert.deepEqual(await post(["/900.ts"]), {});
+  assert.deepEqual(await post(["/1.ts"], { viewer: "holder" }), {});
+});
+
 const CDN = "https://cdn.example";
 const PLAYLIST = new URL(`${CDN}/index.m3u8`);
 const segmentAt = (path: string) => ({ url: new URL(path, CDN), name: CDN + path });
@@ -80,6 +92,47 @@ function openBudget(mappings: ConstructorParameters<typeof AllowedOrigins>[1] = 
   const parts = { clock, nameOf: canonical, origins, problems, caches: new Caches(), cacheBytes: 1e7 };
   return { clock, budget: new DownloadBudget(parts) };
 }
+
+const stored = (folder: string, files = STORED) => ({
+  folder: CDN + folder,
+  files,
+  originBytes: 0,
+  peerBytes: 0,
+});
+
+test("a newcomer gets the hashes of a stored hour, though the holder reports only once", () => {
+  const { clock, budget } = openBudget();
+  const by = viewerAt("newcomer");
+  budget.reported(viewerAt("holder"), stored("/"));
+  for (const file of STORED) {
+    const segment = segmentAt(`/${file}`);
+    budget.requested(by, segment);
+    assert.ok(budget.shouldDownload(by, segment, true), file);
+    budget.counter(by, segment)(SIZE);
+    budget.settle(by, segment, true);
+    budget.reported(by, { ...stored("/", []), peerBytes: SIZE });
+    clock.pass(4000);
+  }
+});
+
+test("the stored titles of 20 visitors at one address all count, and push out no segment that is being played", () => {
+  const { budget } = openBudget();
+  const titles = Array.from({ length: 20 }, (_, n) => `/title-${n}/`);
+  budget.requested(viewerAt("playing"), segmentAt("/played/0.ts"));
+  for (const title of titles) budget.reported({ ...viewerAt("office"), viewer: title }, stored(title));
+  for (const folder of ["/played/", ...titles])
+    assert.ok(budget.shouldDownload(viewerAt("newcomer"), segmentAt(`${folder}0.ts`), true), folder);
+});
+
+test("many reports of one title push out their own address's, and otherwise the oldest", () => {
+  const { budget } = openBudget();
+  const isKnown = () => budget.shouldDownload(viewerAt("newcomer"), segmentAt("/899.ts"), true);
+  budget.reported(viewerAt("holder"), stored("/"));
+  for (let n = 0; n < 40; n++) budget.reported(viewerAt("office"), stored("/", STORED.slice(0, 20)));
+  assert.ok(isKnown());
+  budget.reported(viewerAt("home"), stored("/", STORED.slice(0, 20)));
+  assert.ok(!isKnown());
+});
 
 interface Broadcast {
   readonly viewers: number;

@@ -5,6 +5,7 @@ import { type ByteCache, keyFor } from "./cache.ts";
 import type { CachingParts } from "./common-parts.ts";
 import type { Wanted } from "./digest-source.ts";
 import { quoted } from "./quoting.ts";
+import { StoredFiles } from "./stored-files.ts";
 
 /** What hashing may cost beyond what it has saved: viewers' checks, savings that are not reported yet, and a few late downloads. */
 const MAX_LOSS_SEGMENTS = 5;
@@ -24,6 +25,8 @@ const MAX_REPORTED_BYTES = 4 * 1024 * MIB;
 const REPORTED_BYTES = { perSecond: 625e6, burst: 300 * 625e6 };
 /** So that one address cannot push the segments of others out of memory while they matter. */
 const NAMED_FILES = { perSecond: 100, burst: 4096 };
+/** A longer list is of stored segments, and so many of those count as one named file. */
+export const MAX_RECENT_FILES = 16;
 
 /** Of one folder of segments, of one address in a title, or of one playlist. */
 class Account {
@@ -99,6 +102,7 @@ export class DownloadBudget {
   readonly #parts: BudgetParts;
   readonly #accounts: ByteCache<Account>;
   readonly #named: ByteCache<Naming>;
+  readonly #stored: StoredFiles;
   readonly #reportedBytes: FetchAllowance;
   readonly #namedFiles: FetchAllowance;
 
@@ -106,13 +110,16 @@ export class DownloadBudget {
     const { create } = parts.caches;
     this.#parts = parts;
     this.#accounts = create(parts.cacheBytes / 4, () => 0);
-    this.#named = create((3 * parts.cacheBytes) / 4, ({ viewer = "" }) => viewer.length);
+    this.#named = create(parts.cacheBytes / 2, ({ viewer = "" }) => viewer.length);
+    this.#stored = new StoredFiles(parts.caches, parts.cacheBytes / 4);
     this.#reportedBytes = new FetchAllowance(REPORTED_BYTES, parts.scaleOf);
     this.#namedFiles = new FetchAllowance(NAMED_FILES, parts.scaleOf);
   }
 
   reported(by: Viewer, { folder, files, originBytes, peerBytes }: LoadedFolder): void {
-    this.#name(by, folder, files);
+    if (files.length <= MAX_RECENT_FILES) this.#name(by, folder, files);
+    else if (this.#namedFiles.take(by.address, files.length / MAX_RECENT_FILES, this.#parts.clock.now()))
+      this.#stored.add(by, placesOf(by, folder), files);
     const bytes = originBytes + peerBytes;
     if (bytes > MAX_REPORTED_BYTES || !this.#reportedBytes.take(by.address, bytes, this.#parts.clock.now()))
       return;
@@ -153,9 +160,12 @@ export class DownloadBudget {
     const account = this.#accountOf(placeOf(segment.name).folder);
     if (account.hasProfit) return true;
     const { folder, file } = placeOf(segment.name, segment.range?.offset);
-    const named = placesOf(by, folder).map((place) => this.#named.get(keyFor(place, file)));
+    const places = placesOf(by, folder);
+    const named = places.map((place) => this.#named.get(keyFor(place, file)));
     const hasOther =
-      named.some((one) => one && one.viewer !== by.viewer) || this.#parts.clock.now() < account.silentUntilMs;
+      named.some((one) => one && one.viewer !== by.viewer) ||
+      this.#stored.hasOther(by.viewer, places, file) ||
+      this.#parts.clock.now() < account.silentUntilMs;
     return isAwaited && hasOther && this.isWithinLimit(by, segment);
   }
 

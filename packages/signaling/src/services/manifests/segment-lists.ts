@@ -9,7 +9,7 @@ import type { CommonParts } from "./common-parts.ts";
 import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Terms, Wanted } from "./digest-source.ts";
 import { isGuessable } from "./disclosure.ts";
-import { type DownloadBudget, viewerKey } from "./download-budget.ts";
+import { type DownloadBudget, MAX_RECENT_FILES, viewerKey } from "./download-budget.ts";
 import { type Failure, type FailureCode, isDenial, isMissing, isOfOrigin, RETRY_MS } from "./failure.ts";
 import type { LivePlaylists } from "./live-playlists.ts";
 import type { LiveDigest, LiveTracks, Viewing } from "./live-tracks.ts";
@@ -31,8 +31,6 @@ const READ_AHEAD = 3;
 const PATIENCE_MS = 2 * second;
 /** For the other segments. */
 const LINGER_MS = 100;
-/** Of the files that a live viewer offers, only the latest are still wanted. */
-const MAX_LIVE_FILES = 16;
 const SEALED_BYTES = 256 * 1024;
 /** The service's own limits that concern all viewers. */
 const FOR_ALL: ReadonlySet<FailureCode> = new Set(["too-many-bytes", "too-many-fetches"]);
@@ -142,8 +140,8 @@ export class SegmentLists {
     const { check, connected, waiting, live } = request;
     const playlist = nameOf(call.playlist.href);
     const viewer = { viewer: request.viewer, title: request.title, playlist, address: call.caller.address };
-    // Without downloads, the files matter only to live manifests.
-    const mostFiles = live ? MAX_LIVE_FILES : origins.areAllMapped ? 0 : undefined;
+    // Of a live viewer's files, only the latest are still wanted. Without downloads, files matter only to live manifests.
+    const mostFiles = live ? MAX_RECENT_FILES : origins.areAllMapped ? 0 : undefined;
     for (const loaded of request.loaded)
       budget.reported(viewer, { ...loaded, files: loaded.files.slice(0, mostFiles) });
     const itemOf = ({ url, range, sequence }: NamedSection, isWorthIt: (item: Wanted) => boolean): Item => {
