@@ -36,6 +36,17 @@ test("a hello that is repeated minutes later gets the whole welcome with new cre
   assert.equal((await waiting.next("introduce")).dial, dial);
 });
 
+test("a newcomer is sent a passive member of another process", async (t) => {
+  const hub = new MemoryHub();
+  const join = async (who: typeof ann) =>
+    pageOn((await runningServer(t, {}, {}, hub.connect)).url, SITE, who);
+  const [holder, newcomer] = [await join(ann), await join(bob)];
+  holder.send({ type: "announce", content, want: 0, complete: false, file: true });
+  await holder.next("peers");
+  assert.deepEqual((await newcomer.announce(content)).peers, []);
+  assert.equal((await newcomer.next("peers")).peers[0]?.peer, ann.peer);
+});
+
 for (const mode of ["on", "dry-run"] as const) {
   test(`pages that each announced once to their own process, in mode ${mode}, are sent each other`, async (t) => {
     const hub = new MemoryHub();

@@ -5,7 +5,11 @@ import { DEFAULTS } from "#signaling/config/assemble.ts";
 import { NO_CLUSTER } from "#signaling/ports.ts";
 import { Directory } from "#signaling/rivulet/directory.ts";
 import { randomPeers } from "#signaling/rivulet/peer-selection.ts";
-import { SAMPLE_SIZE, SEEDER_SAMPLE_SIZE } from "#signaling/rivulet/replicated-sample.ts";
+import {
+  PASSIVE_SAMPLE_SIZE,
+  SAMPLE_SIZE,
+  SEEDER_SAMPLE_SIZE,
+} from "#signaling/rivulet/replicated-sample.ts";
 import { contentNo, identity } from "../../support/signaling/identities.ts";
 
 const content = contentNo(1);
@@ -39,6 +43,11 @@ class Process {
     const result = this.directory.announce(who, { content, want: 50, complete: false, free }, 0);
     assert.equal(result.outcome, "listed");
     return { members: result.members, peers: result.peers.map((listed): PeerId => listed.peer) };
+  }
+
+  hold(n: number, given: Announcer = {}): void {
+    const who = { peer: peer(n), address: `address ${n}`, group: "", isSuperPeer: false, ...given };
+    this.directory.announce(who, { content, want: 0, complete: false, file: true }, 0);
   }
 
   knows(n: number): boolean {
@@ -104,6 +113,32 @@ test("seeders have a small sample of their own", () => {
     seeders.filter((n) => far.knows(n)),
     seeders.slice(0, -1),
   );
+});
+
+test("passive members have a small sample of their own, and leave the viewers theirs", () => {
+  const { near, far } = pair();
+  const holders = range(LATE, SAMPLE_SIZE);
+  for (const n of holders) near.hold(n);
+  assert.deepEqual(
+    holders.filter((n) => far.knows(n)),
+    holders.slice(0, PASSIVE_SAMPLE_SIZE),
+  );
+  near.directory.leave(peer(1), content);
+  near.announce(1);
+  assert.ok(far.knows(1));
+});
+
+test("passive members at another process take no room of its viewers, and count for `minViewers` once they play", () => {
+  const [near, far] = [new Process("near", 2), new Process("far", 2)];
+  near.other = far;
+  const page = { gate: { site: "a", minViewers: 3, isBarred: false } };
+  far.announce(FAR, page);
+  for (const n of [1, 2]) near.hold(n, page);
+  near.announce(3, page);
+  assert.deepEqual(far.announce(FAR, page), { members: 2, peers: [] });
+  const who = { peer: peer(1), address: "address 1", group: "", isSuperPeer: false, ...page };
+  near.directory.announce(who, { content, want: 4, complete: false, file: true }, 0);
+  assert.equal(far.announce(FAR, page).peers.length, 3);
 });
 
 test("an office that one process recognizes by its address is joined by its viewers at the others", () => {

@@ -15,8 +15,9 @@ import { type SwarmLimits, SwarmTable } from "../swarm-table.ts";
 import { addressGroupOf, isAddressGroup, type Placement } from "./address-groups.ts";
 import type { Gate } from "./gate.ts";
 import { formatMember, hasNews, parseMember } from "./member-entry.ts";
+import { Memberships } from "./memberships.ts";
 import { isCandidate, isNear, type PeerChoice, playsFor } from "./peer-selection.ts";
-import { type Member, parseCoverage, Swarm } from "./swarm.ts";
+import { audienceGateOf, type Member, parseCoverage, Swarm } from "./swarm.ts";
 
 export type DirectoryLimits = SwarmLimits &
   Pick<SignalingOptions, "maxPeersPerReply"> &
@@ -64,8 +65,10 @@ export class Directory {
   readonly #choose: PeerChoice;
   readonly #cluster: ClusterPort;
   readonly #swarms: SwarmTable<ContentId, Swarm>;
+  /** The limits apply to each kind of member separately, so that passive ones never crowd out the others. */
+  readonly #active: Memberships;
+  readonly #passive: Memberships;
   readonly #contentsOf = new ListMap<PeerId, ContentId>();
-  #members = 0;
   /** Called when a swarm has grown or shrunk past a size at which the standing of members changes. */
   onThreshold: (content: ContentId, change: "grown" | "shrunk") => void = () => {};
   /** Called when a peer here has changed its site group, or is no longer alone. `update` has its new listings. */
@@ -74,17 +77,25 @@ export class Directory {
   constructor(limits: DirectoryLimits, choose: PeerChoice, cluster: ClusterPort = NO_CLUSTER) {
     this.#limits = limits;
     this.#swarms = new SwarmTable(limits, cluster);
+    this.#active = new Memberships(limits);
+    this.#passive = new Memberships(limits);
     this.#choose = choose;
     this.#cluster = cluster;
   }
 
+  /** Like `members`, without passive members. */
   get swarms(): number {
-    return this.#swarms.size;
+    return this.#active.swarms;
   }
 
   /** Memberships of peers that are connected here: a peer in two swarms counts twice. */
   get members(): number {
-    return this.#members;
+    return this.#active.members;
+  }
+
+  /** The same two counts of passive members. */
+  get passive(): Pick<Memberships, "swarms" | "members"> {
+    return this.#passive;
   }
 
   /** Peers that are connected here and in a swarm. */
@@ -96,14 +107,12 @@ export class Directory {
   announce(announcer: Announcer, message: Omit<AnnounceMessage, "type">, now: number): AnnounceResult {
     const { peer, address, group, isSuperPeer, isSeeder, gate } = announcer;
     const { content, want, complete, have, free, title, nat, playing } = message;
-    const found = this.#swarms.get(content);
-    // The limits are for new members: one that is in the swarm already may always announce again.
-    if (!found?.get(peer)) {
-      const client = { address, held: this.contentsOf(peer).length };
-      const refusal = this.#swarms.refusal(client, found?.localSize, message.file ? FILE_SHARE : 1);
-      if (refusal) return { outcome: "refused", ...refusal };
-    }
-    const swarm = found ?? this.#swarms.open(content, SWARM_PREFIX.rivulet + content, new Swarm(address));
+    const isPassive = isPassiveAnnounce(message, this.member(peer, content));
+    const refusal = this.#admit(announcer, message, isPassive);
+    if (refusal) return { outcome: "refused", ...refusal };
+    const swarm =
+      this.#swarms.get(content) ??
+      this.#swarms.open(content, SWARM_PREFIX.rivulet + content, new Swarm(address));
     const { siteGroup, isStranded } = this.#place(announcer, message, now);
     const known = swarm.get(peer);
     const wasHere = known !== undefined && known.home === undefined;
@@ -115,6 +124,7 @@ export class Directory {
       isStranded,
       isSuperPeer,
       isSeeder,
+      isPassive,
       ...(title && { title }),
       home: undefined,
       isLocalOnly: false,
@@ -132,16 +142,39 @@ export class Directory {
       positionInGroup: 0,
     };
     this.#put(content, swarm, member);
-    if (!wasHere) {
-      this.#members += 1;
-      this.#contentsOf.add(peer, content);
-    }
+    if (!wasHere) this.#contentsOf.add(peer, content);
     if (!known || hasNews(known, member)) this.#publish(content, member, now);
     this.#groupByAddress(swarm, member, now);
     const placed = swarm.get(peer) ?? member;
     const listing = this.#list(swarm, placed, now);
     this.#wake(swarm, placed, known);
     return { outcome: "listed", ...listing };
+  }
+
+  /** Counts a member that is new, or changes its kind, against the limits. If it is refused, it is no member afterwards. */
+  #admit(
+    announcer: Announcer,
+    { content, file }: Pick<AnnounceMessage, "content" | "file">,
+    isPassive: boolean,
+  ): Refusal | undefined {
+    const { peer } = announcer;
+    const known = this.member(peer, content);
+    const before = known && known.home === undefined ? this.#membershipsOf(known) : undefined;
+    const after = this.#membershipsOf({ isPassive });
+    if (after === before) return undefined;
+    const refusal = after.refusal(content, announcer, file && !isPassive ? FILE_SHARE : 1);
+    // One that moves here from another process is never refused.
+    if (refusal && known?.home === undefined) {
+      this.leave(peer, content);
+      return refusal;
+    }
+    before?.remove(content, peer);
+    after.add(content, announcer);
+    return undefined;
+  }
+
+  #membershipsOf({ isPassive }: Pick<Member, "isPassive">): Memberships {
+    return isPassive ? this.#passive : this.#active;
   }
 
   /** The announcer's placement from now on, which is applied to the swarms that it is in. */
@@ -162,6 +195,7 @@ export class Directory {
     const outside = before.isStranded || (alone && !isSeeder) ? { isStranded: true } : {};
     if (!isAddressGroup(before.siteGroup) || (outside.isStranded && want > 0)) return place(outside);
     const stays = contents.some((content) => {
+      if (this.member(peer, content)?.isPassive) return false;
       const census = this.#swarms.get(content)?.addresses;
       return isSeeder ? census?.hasGroup(address) : census?.keepsGroup(address, this.#minAddressGroup);
     });
@@ -178,7 +212,7 @@ export class Directory {
     if (address === undefined || !swarm.addresses.isDue(address, minAddressGroup)) return;
     const group = (member: Member | undefined) => {
       if (member?.address !== address || member.home !== undefined) return;
-      if (member.siteGroup !== undefined || member.isStranded) return;
+      if (member.siteGroup !== undefined || member.isStranded || member.isPassive) return;
       this.#move(member.peer, { siteGroup: addressGroupOf(address) }, now);
     };
     // Usually only the newcomer is left to group, and the swarm need not be searched.
@@ -253,20 +287,20 @@ export class Directory {
   }
 
   #put(content: ContentId, swarm: Swarm, member: Member): void {
-    const { gate } = member;
     const known = swarm.get(member.peer);
     if (member.home === undefined) member.isLocalOnly = !swarm.sample.admits(member, known);
     swarm.put(member);
     if (!swarm.hasGates) return;
-    const isEnough = gate && !known?.gate && swarm.viewersOf(gate) === gate.minViewers;
+    const [gate, before] = [audienceGateOf(member), known && audienceGateOf(known)];
+    const isEnough = gate && !before && swarm.viewersOf(gate) === gate.minViewers;
     if (isEnough || (!known && swarm.size === 2)) this.onThreshold(content, "grown");
+    else if (member.isPassive && isOneShort(swarm, before)) this.onThreshold(content, "shrunk");
   }
 
-  #remove(content: ContentId, swarm: Swarm, { peer, gate }: Member): void {
-    swarm.remove(peer);
+  #remove(content: ContentId, swarm: Swarm, member: Member): void {
+    swarm.remove(member.peer);
     if (!swarm.hasGates) return;
-    const isTooFew = gate && swarm.viewersOf(gate) === gate.minViewers - 1;
-    if (isTooFew || swarm.size === 1) this.onThreshold(content, "shrunk");
+    if (isOneShort(swarm, audienceGateOf(member)) || swarm.size === 1) this.onThreshold(content, "shrunk");
   }
 
   leave(peer: PeerId, content: ContentId): void {
@@ -274,7 +308,7 @@ export class Directory {
     const member = swarm?.get(peer);
     if (!swarm || !member || member.home !== undefined) return;
     this.#remove(content, swarm, member);
-    this.#members -= 1;
+    this.#membershipsOf(member).remove(content, peer);
     this.#contentsOf.remove(peer, content);
     if (!member.isLocalOnly) this.#cluster.gone(SWARM_PREFIX.rivulet + content, peer);
     this.#swarms.closeIfEmpty(content, SWARM_PREFIX.rivulet + content);
@@ -319,7 +353,7 @@ export class Directory {
     if (!swarm || !member) return;
     const known = swarm.get(member.peer);
     if (known && known.home === undefined) return;
-    if (!known && swarm.size - swarm.localSize >= this.#limits.maxMembersPerRoom) return;
+    if (!known && swarm.remoteSizeLike(member) >= this.#limits.maxMembersPerRoom) return;
     this.#put(content, swarm, member);
     this.#groupByAddress(swarm, member, news.now);
     this.#wake(swarm, member, known);
@@ -327,12 +361,13 @@ export class Directory {
 
   /**
    * Tells waiting members of a new peer that will not dial them: they do not upload and are listed to nobody, or it is
-   * connected to another process. A waiting page announces only once a minute.
+   * passive, or connected to another process. A waiting page announces only once a minute.
    */
   #wake(swarm: Swarm, member: Member, before: Member | undefined): void {
+    const dials = member.home === undefined && !member.isPassive;
     for (const peer of swarm.within(member).waiting) {
       const waiting = swarm.get(peer);
-      if (!waiting || (member.home === undefined && waiting.free !== 0)) continue;
+      if (!waiting || (dials && waiting.free !== 0)) continue;
       if (!isCandidate(swarm, member, waiting) || (before && isCandidate(swarm, before, waiting))) continue;
       waiting.told = undefined;
       this.onOutdated(peer);
@@ -350,6 +385,21 @@ export class Directory {
     for (const [content, swarm] of this.#swarms)
       for (const member of swarm.members) if (member.home === home) this.#remove(content, swarm, member);
   }
+}
+
+/**
+ * A viewer that has enough peers wants none either, but it sends `free`. A passive member may send that later, to say that it
+ * is full.
+ */
+function isPassiveAnnounce(
+  { file, want, complete, free }: Pick<AnnounceMessage, "file" | "want" | "complete" | "free">,
+  known: Member | undefined,
+): boolean {
+  return file === true && want === 0 && !complete && (free === undefined || known?.isPassive === true);
+}
+
+function isOneShort(swarm: Swarm, gate: Gate | undefined): boolean {
+  return gate !== undefined && swarm.viewersOf(gate) === gate.minViewers - 1;
 }
 
 /** Of a site group's seeders that accept connections: those whose token proves their role, then the oldest. */

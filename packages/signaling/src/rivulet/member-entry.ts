@@ -12,6 +12,7 @@ export function hasNews(before: Member, after: Member): boolean {
     before.isLocalOnly !== after.isLocalOnly ||
     before.siteGroup !== after.siteGroup ||
     before.isStranded !== after.isStranded ||
+    before.isPassive !== after.isPassive ||
     before.complete !== after.complete ||
     before.free !== after.free ||
     before.nat !== after.nat ||
@@ -30,6 +31,7 @@ export function formatMember(member: Member, now: number): Entry {
     ageMs: Math.round(now - member.since),
     ...(member.isSuperPeer && { superPeer: true }),
     ...(member.isSeeder && { seeder: true }),
+    ...(member.isPassive && { passive: true }),
     ...(member.address && { address: member.address }),
     ...(member.siteGroup !== undefined && { siteGroup: member.siteGroup }),
     ...(member.isStranded && { stranded: true }),
@@ -47,7 +49,7 @@ const MAX_GROUP_LENGTH = 64;
 export function parseMember(entry: unknown, home: ProcessId, now: number): Member | undefined {
   if (typeof entry !== "object" || entry === null) return undefined;
   const { peer, group, complete, ageMs, superPeer, have, free, nat, playing, gate }: Entry = { ...entry };
-  const { seeder, address, siteGroup, stranded }: Entry = { ...entry };
+  const { seeder, passive, address, siteGroup, stranded }: Entry = { ...entry };
   const id = ifValid(() => parsePeerId(peer));
   if (id === undefined || typeof group !== "string" || group.length > MAX_GROUP_LENGTH) return undefined;
   if (typeof complete !== "boolean" || typeof ageMs !== "number" || !(ageMs >= 0)) return undefined;
@@ -57,6 +59,7 @@ export function parseMember(entry: unknown, home: ProcessId, now: number): Membe
     group,
     isSuperPeer: superPeer === true,
     ...(seeder === true && { isSeeder: true }),
+    ...(passive === true && { isPassive: true }),
     ...(typeof address === "string" && { address: address.slice(0, MAX_GROUP_LENGTH) }),
     ...(typeof siteGroup === "string" && { siteGroup: siteGroup.slice(0, MAX_GROUP_LENGTH) }),
     ...(stranded === true && { isStranded: true }),

@@ -175,7 +175,8 @@ export class PolicyEnforcer {
   #examine(content: ContentId): void {
     const swarm = this.#parts.directory.swarm(content);
     for (const member of swarm?.members ?? []) {
-      const page = member.home === undefined && this.#pages.get(member.peer);
+      // Passive members would delay the others' messages. They catch up when somebody dials them.
+      const page = member.home === undefined && !member.isPassive && this.#pages.get(member.peer);
       if (page && swarm?.standingOf(member) !== member.told) this.#due.add(page);
     }
   }

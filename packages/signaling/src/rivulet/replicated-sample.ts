@@ -6,12 +6,15 @@ import type { Gate } from "./gate.ts";
 export const SAMPLE_SIZE = 128;
 /** Any client can claim to be a seeder, so their own sample is small. */
 export const SEEDER_SAMPLE_SIZE = 8;
+/** A page is passive in many swarms, and where a process has more, the others have some of their own. */
+export const PASSIVE_SAMPLE_SIZE = 16;
 
 interface Sampled {
   readonly home: ProcessId | undefined;
   readonly isLocalOnly?: boolean;
   readonly isSuperPeer: boolean;
   readonly isSeeder?: boolean | undefined;
+  readonly isPassive?: boolean;
   readonly siteGroup?: string | undefined;
   readonly gate?: Gate | undefined;
 }
@@ -29,9 +32,7 @@ export class ReplicatedSample {
     if (known && !known.isLocalOnly) return true;
     // A site group's members meet only each other, and may be spread over all processes.
     if (member.siteGroup !== undefined || member.isSuperPeer) return true;
-    // Every process must see that `minViewers` is reached.
-    const limit = member.isSeeder ? SEEDER_SAMPLE_SIZE : Math.max(SAMPLE_SIZE, member.gate?.minViewers ?? 0);
-    return this.#sizes.of(kindOf(member)) < limit;
+    return this.#sizes.of(kindOf(member)) < limitOf(member);
   }
 
   count(member: Sampled, change: 1 | -1): void {
@@ -40,8 +41,16 @@ export class ReplicatedSample {
   }
 }
 
-/** Each kind has its own sample, so that pages crowd out no seeder, and those that a policy restricts no others. */
-function kindOf({ gate, isSeeder }: Sampled): string {
+function limitOf({ gate, isSeeder, isPassive }: Sampled): number {
+  if (isSeeder) return SEEDER_SAMPLE_SIZE;
+  if (isPassive) return PASSIVE_SAMPLE_SIZE;
+  // Every process must see that `minViewers` is reached.
+  return Math.max(SAMPLE_SIZE, gate?.minViewers ?? 0);
+}
+
+/** Each kind has its own sample, so that pages crowd out no seeder, and passive or restricted ones no others. */
+function kindOf({ gate, isSeeder, isPassive }: Sampled): string {
   if (isSeeder) return "seeder";
+  if (isPassive) return "passive";
   return gate ? `${gate.isBarred} ${gate.site}` : "";
 }

@@ -20,6 +20,8 @@ export interface Member extends Placement {
   readonly isSuperPeer: boolean;
   /** It is a `rivulet seed`. */
   readonly isSeeder?: boolean | undefined;
+  /** It offers a title that it has watched, and dials nobody. It is listed, but is no part of the audience. */
+  readonly isPassive?: boolean;
   /** Set in a guarded swarm, for a member that is connected here. */
   readonly title?: Title;
   /** When it joined, ms. */
@@ -45,6 +47,11 @@ export interface Member extends Placement {
   positionInGroup: number;
 }
 
+/** The gate for whose `minViewers` the member counts. */
+export function audienceGateOf({ gate, isPassive }: Member): Gate | undefined {
+  return isPassive ? undefined : gate;
+}
+
 /**
  * Only `open` members meet. `few`: below `minViewers`. A barred member is `alone` or `barred`, because a dry run
  * reports whether there would have been a peer.
@@ -64,7 +71,7 @@ export class Swarm {
   readonly #complete = new RandomSet<Member>();
   readonly #full = new RandomSet<Member>();
   readonly #groups = new Map<string, RandomSet<Member, "positionInGroup">>();
-  /** The members with a gate, by site. */
+  /** By the site of their `audienceGateOf`. */
   #viewers: CountMap | undefined;
   #siteGroups: Map<string, Swarm> | undefined;
   /** In a site group's swarm: the one that it is a part of, and its own seeders. */
@@ -74,6 +81,7 @@ export class Swarm {
   /** The members here that last asked for peers and got none, and that nobody has been told of since. */
   readonly waiting = new Set<PeerId>();
   #localSize = 0;
+  #remotePassive = 0;
 
   constructor(openedBy: string, whole?: Swarm) {
     this.openedBy = openedBy;
@@ -99,6 +107,11 @@ export class Swarm {
     return this.#localSize;
   }
 
+  /** Members at other processes: the passive ones if this one is passive, and otherwise the rest. */
+  remoteSizeLike({ isPassive }: Member): number {
+    return isPassive ? this.#remotePassive : this.size - this.#localSize - this.#remotePassive;
+  }
+
   get members(): Member[] {
     return [...this.#members.values()];
   }
@@ -117,7 +130,7 @@ export class Swarm {
     return this.#viewers !== undefined && this.#viewers.size > 0;
   }
 
-  /** The pages of a gate's site, in all processes. Seeders and other sites' pages are no audience to hide in. */
+  /** The pages of a gate's site, in all processes. Seeders, passive members and other sites' pages are no audience to hide in. */
   viewersOf(gate: Gate): number {
     return this.#part ? this.#part.whole.viewersOf(gate) : (this.#viewers?.get(gate.site) ?? 0);
   }
@@ -221,10 +234,11 @@ export class Swarm {
 
   #count(member: Member, change: 1 | -1): void {
     if (this.#part) return;
-    const { gate, home } = member;
-    if (home === undefined) this.#localSize += change;
-    this.addresses.count(member, change);
+    if (member.home === undefined) this.#localSize += change;
+    else if (member.isPassive) this.#remotePassive += change;
+    if (!member.isPassive) this.addresses.count(member, change);
     this.sample.count(member, change);
+    const gate = audienceGateOf(member);
     if (!gate) return;
     this.#viewers ??= new CountMap();
     this.#viewers.add(gate.site, change);
