@@ -56,6 +56,7 @@ export function createCore(options: SignalingOptions, runtime: Runtime, connect?
     peers: rivulet.sessions.peers + webTorrent.identities.size,
     swarms: { rivulet: rivulet.directory.swarms, webtorrent: webTorrent.swarms.size },
     members: { rivulet: rivulet.directory.members, webtorrent: webTorrent.swarms.members },
+    passive: rivulet.directory.passive,
     draining: admission.isDraining,
     cluster: cluster?.stats(),
   });

@@ -10,7 +10,11 @@ const CLUSTER = { processes: 2, isUp: true, received: 5, published: 6 };
 
 test("what was counted is what is read, each time as of now", async () => {
   const counts = new Counts();
-  const metrics = new Metrics(() => figures({ counts, connections: { rivulet: 2, webtorrent: 1 } }));
+  const [connections, passive] = [
+    { rivulet: 2, webtorrent: 1 },
+    { swarms: 3, members: 4 },
+  ];
+  const metrics = new Metrics(() => figures({ counts, connections, passive }));
   counts.rivulet.announces += 1;
   counts.webtorrent.introductions.offer++;
   counts.refusals.add("rate-limited");
@@ -24,6 +28,8 @@ test("what was counted is what is read, each time as of now", async () => {
     'rivulet_connections{path="rivulet"}': 2,
     'rivulet_connections{path="webtorrent"}': 1,
     rivulet_connections_max: 100,
+    rivulet_watched_rooms: 3,
+    rivulet_watched_members: 4,
     'rivulet_announces_total{path="rivulet"}': 1,
     'rivulet_introductions_total{path="webtorrent",step="offer"}': 1,
     'rivulet_refusals_total{code="rate-limited"}': 2,

@@ -10,6 +10,7 @@ export function figures(known: Partial<ServerStats> = {}): ServerStats {
     peers: 0,
     swarms: { rivulet: 0, webtorrent: 0 },
     members: { rivulet: 0, webtorrent: 0 },
+    passive: { swarms: 0, members: 0 },
     draining: false,
     cluster: undefined,
     ...known,

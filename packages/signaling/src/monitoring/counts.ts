@@ -96,6 +96,8 @@ export interface ServerStats {
   readonly swarms: Readonly<Record<Protocol, number>>;
   /** Memberships in all swarms together. */
   readonly members: Readonly<Record<Protocol, number>>;
+  /** The same two counts of passive members, which those leave out. */
+  readonly passive: { readonly swarms: number; readonly members: number };
   readonly draining: boolean;
   /** Undefined where there is only one process. */
   readonly cluster: ClusterStats | undefined;

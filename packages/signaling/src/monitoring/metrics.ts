@@ -74,6 +74,8 @@ function coreMetrics({ counts, cluster, ...stats }: ServerStats): string[] {
     metric("rivulet_peers", "Peers that have sent hello.", stats.peers),
     metric("rivulet_rooms", "Swarms, by path.", byPath(stats.swarms)),
     metric("rivulet_members", "Swarm memberships, by path.", byPath(stats.members)),
+    metric("rivulet_watched_rooms", "Swarms in which pages seed a watched title.", stats.passive.swarms),
+    metric("rivulet_watched_members", "Memberships for seeding watched titles.", stats.passive.members),
     metric("rivulet_draining", "1 while draining connections.", stats.draining),
     metric("rivulet_messages_received_total", "Messages received, by path.", received),
     metric("rivulet_messages_sent_total", "Messages sent.", counts.messagesSent),
