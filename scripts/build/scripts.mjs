@@ -37,6 +37,7 @@ const EARLY = {
   diagnosis: "page/diagnosis.ts",
   spill: "page/presence/spill.ts",
   "waiting-reports": "client/stats/waiting-reports.ts",
+  watched: "video/watched/index.ts",
 };
 export const EXTENSIONS = {
   chain: "video/chain/index.ts",

@@ -23,7 +23,7 @@ export function optionsPage(): string[] {
       "- `data-upload` and `data-file-swarms` are then off, also without a value, because PHP writes `false` as an empty string.",
       "- `data-consent` means `required` if it is empty or true. `false` is invalid, since it could mean either not required or not given.",
       "- The value is invalid for `data-manifest-key`, the upload limits, `data-store`, `data-ice-transport-policy`, `data-media-query` and the privacy and data saving options.",
-      '- `data-searchable` without a value is on, as in HTML. In PHP, write `"off"` for false.',
+      '- `data-searchable` and `data-seed-watched` without a value are on, as in HTML. In PHP, write `"off"` for false.',
       "- `data-auth-headers` still requires a token. An empty `data-include` or `data-exclude` is invalid, and any word in them is a glob.",
     ].join("\n"),
     ...membersOf(options).flatMap((member) => {

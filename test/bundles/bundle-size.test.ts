@@ -24,9 +24,9 @@ for (const [visit, { scripts, budget }] of Object.entries(VISITS))
     assert.ok(bytes <= budget, `There are ${bytes} bytes.`);
   });
 
-test("the build writes at most 26 scripts", async () => {
+test("the build writes at most 27 scripts", async () => {
   const scripts = (await readdir(folder)).filter((name) => /^rivulet.*\.js$/.test(name));
-  assert.ok(scripts.length <= 26, scripts.join(", "));
+  assert.ok(scripts.length <= 27, scripts.join(", "));
 });
 
 test("the scripts for tags are ASCII, so that they work on a page of any encoding", async () => {
@@ -40,6 +40,7 @@ const BUDGETS = {
   sw: 23_000,
   early: 8_350,
   stored: 6_500,
+  watched: 6_700,
   videojs: 5_150,
   native: 6_200,
   chain: 7_850,

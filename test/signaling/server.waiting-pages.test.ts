@@ -41,7 +41,7 @@ test("a newcomer is sent a passive member of another process", async (t) => {
   const join = async (who: typeof ann) =>
     pageOn((await runningServer(t, {}, {}, hub.connect)).url, SITE, who);
   const [holder, newcomer] = [await join(ann), await join(bob)];
-  holder.send({ type: "announce", content, want: 0, complete: false, file: true });
+  holder.send({ type: "announce", content, want: 0, complete: false, file: true, watched: true });
   await holder.next("peers");
   assert.deepEqual((await newcomer.announce(content)).peers, []);
   assert.equal((await newcomer.next("peers")).peers[0]?.peer, ann.peer);

@@ -34,9 +34,12 @@ export interface Firefox {
   close(): Promise<void>;
 }
 
-/** A browser of its own, with an empty profile, driven over WebDriver BiDi (https://w3c.github.io/webdriver-bidi/). */
-export async function launchFirefox(preferences: Readonly<Record<string, unknown>> = {}): Promise<Firefox> {
-  const profile = await mkdtemp(join(tmpdir(), "rivulet-firefox-"));
+/** A browser of its own, with an empty profile unless one is given, driven over WebDriver BiDi (https://w3c.github.io/webdriver-bidi/). */
+export async function launchFirefox(
+  preferences: Readonly<Record<string, unknown>> = {},
+  given?: string,
+): Promise<Firefox> {
+  const profile = given ?? (await mkdtemp(join(tmpdir(), "rivulet-firefox-")));
   const browser = await launch({
     browser: "firefox",
     executablePath: program("firefox"),
@@ -48,7 +51,7 @@ export async function launchFirefox(preferences: Readonly<Record<string, unknown
     browser,
     close: async () => {
       await closeOrKill(browser);
-      await rm(profile, { recursive: true, force: true, maxRetries: 5 });
+      if (!given) await rm(profile, { recursive: true, force: true, maxRetries: 5 });
     },
   };
 }

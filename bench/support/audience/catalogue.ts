@@ -37,5 +37,13 @@ export class Catalogue {
 
 function announceOf(track: number, segment: number): AnnounceMessage {
   const content = parseContentId(track.toString(16).padStart(64, "0"));
-  return { type: "announce", content, want: 0, complete: false, file: true, playing: { track, segment } };
+  return {
+    type: "announce",
+    content,
+    want: 0,
+    complete: false,
+    file: true,
+    watched: true,
+    playing: { track, segment },
+  };
 }

@@ -87,7 +87,15 @@ test("a number may have groups or an exponent, and an ambiguous one is refused",
 test("a missing value selects the default, unless that would lift a restriction", () => {
   const refused = ["signal", "manifestKey", "iceTransportPolicy", "store", "mediaQuery", "maxUploadBytes"];
   refused.push("uploadBytesPerSecond", "globalPrivacyControl", "saveData", "metered", "battery");
-  const switches = ["searchable", "streamDiscovery", "panel", "debug", "engineWorker", "worker"];
+  const switches = [
+    "searchable",
+    "seedWatched",
+    "streamDiscovery",
+    "panel",
+    "debug",
+    "engineWorker",
+    "worker",
+  ];
   for (const name of ATTRIBUTE_NAMES) {
     if (refused.includes(name)) assertReads(name, MISSING, "refused");
     else if (name === "upload" || name === "fileSwarms") assertReads(name, MISSING, false);

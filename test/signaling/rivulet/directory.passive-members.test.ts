@@ -9,9 +9,7 @@ import { contentNo, identity } from "../../support/signaling/identities.ts";
 import { summarize } from "../../support/signaling/stage.ts";
 
 const [OFFICE, HOME] = ["203.0.113.1", "198.51.100.1"];
-/** `GroupStage` would add `free`. */
-const WITHOUT_FREE: object = { free: undefined };
-const WATCHED = { want: 0, file: true, ...WITHOUT_FREE };
+const WATCHED = { want: 0, file: true, watched: true };
 const PLAYED = { want: 8, free: 8, file: true };
 
 /** All peers are at one address. `code` is undefined for an announce that is accepted. */
@@ -30,7 +28,7 @@ function directory(limits: Partial<DirectoryLimits> = {}) {
   return { inner, code, counts };
 }
 
-test("a member is passive from a file announce that wants nobody and has no `free`, until it wants peers", () => {
+test("a member is passive while it announces a watched title and wants nobody", () => {
   const rows: [Partial<AnnounceMessage>[], boolean][] = [
     [[WATCHED], true],
     [[WATCHED, { ...WATCHED, free: 0 }], true],
@@ -38,8 +36,6 @@ test("a member is passive from a file announce that wants nobody and has no `fre
     [[WATCHED, PLAYED, { ...PLAYED, want: 0 }], false],
     [[{ ...PLAYED, want: 0 }], false],
     [[{ ...WATCHED, want: 1 }], false],
-    [[{ ...WATCHED, file: false }], false],
-    [[{ ...WATCHED, complete: true }], false],
   ];
   for (const [announces, isPassive] of rows) {
     const { inner, code, counts } = directory();

@@ -47,7 +47,7 @@ class Process {
 
   hold(n: number, given: Announcer = {}): void {
     const who = { peer: peer(n), address: `address ${n}`, group: "", isSuperPeer: false, ...given };
-    this.directory.announce(who, { content, want: 0, complete: false, file: true }, 0);
+    this.directory.announce(who, { content, want: 0, complete: false, file: true, watched: true }, 0);
   }
 
   knows(n: number): boolean {

@@ -99,6 +99,7 @@ const clientRules = (): readonly Rule[] => [
   flag("fileSwarms"),
   ["debug", (given) => typeof given === "string", 'namespaces such as "origin, response", or "*"'],
   flag("upload"),
+  flag("seedWatched"),
   integer("quotaBytes", 0),
   integer("memoryBytes", MIN_MEMORY_BYTES),
   ["maxSlowdown", (given) => Number.isFinite(given) && Number(given) >= 1, "a number of at least 1"],

@@ -95,6 +95,11 @@ export interface RivuletOptions {
   // Upload limits
   /** False: this page never uploads. */
   readonly upload?: boolean;
+  /**
+   * Seed the last eight VOD titles that earlier pages have stored, also from pages without a player. It reveals them to the
+   * signaling server, and each to peers that want it: docs/privacy.md#watched-titles.
+   */
+  readonly seedWatched?: boolean;
   /** The maximum number of peer connections. The overlay opens up to 12 more. */
   readonly maxConnections?: number;
   /** How many peers the page uploads to concurrently. With fewer than `maxConnections`, viewers who do not upload save less. */
@@ -162,6 +167,7 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   minBytes: 0,
   prefetchBytes: 8 * MIB,
   upload: true,
+  seedWatched: false,
   maxConnections: 12,
   uploadSlots: 12,
   uploadBytesPerSecond: Number.POSITIVE_INFINITY,

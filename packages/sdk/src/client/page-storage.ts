@@ -15,6 +15,7 @@ export const STORED_ENTRIES = [
   "manifest parts",
   "prefetched",
   "segments",
+  "watched",
   "tracker out of reach",
   "peers out of reach",
   "others out of reach",

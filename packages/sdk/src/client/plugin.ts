@@ -91,6 +91,8 @@ export interface Hooks extends DiscoveryHooks, ContentHooks, Partial<Provided> {
   onVideo?(video: string, requested: string): void;
   /** A player has requested a segment of this content. */
   onSegment?(content: ContentId): void;
+  /** A VOD segment is on disk and in the segment index. */
+  onStored?(playlist: string, url: string): void;
   /** See `Rivulet.stopSeeding`. The playlist is in `stoppedTitles` already. */
   onStopSeeding?(playlist: string): void;
   /** A content has joined its first meeting swarms. */

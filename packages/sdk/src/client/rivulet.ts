@@ -31,6 +31,7 @@ import type { QualityStats } from "./quality/quality-stats.ts";
 import type { Availability } from "./responses/adoption.ts";
 import { handOver, isForHandOver, ownRequest } from "./segments/hand-over.ts";
 import type { KeptDetails, Line, Playback, RivuletRequestInit, SegmentDetails } from "./segments/playback.ts";
+import { removeFromWatchList } from "./segments/stored/watch-list.ts";
 import { WaitingSegments } from "./segments/waiting-segments.ts";
 import type { Session } from "./session.ts";
 import { waitForSetup } from "./setup-wait.ts";
@@ -237,6 +238,7 @@ export abstract class Rivulet {
   stopSeeding(playlist: string): void {
     const href = checkPlaylist(playlist, this.#environment.pageUrl);
     this.#stoppedTitles.add(href);
+    if (this.#environment.storage) removeFromWatchList(this.#environment.storage, href);
     for (const hook of this.#session?.hooks ?? []) hook.onStopSeeding?.(href);
   }
 

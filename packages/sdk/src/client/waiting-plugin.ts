@@ -1,4 +1,5 @@
 import type { Emitter } from "../base/emitter.ts";
+import type { ContentId } from "../base/ids.ts";
 import type { Timing } from "../platform/loads.ts";
 import type { ClientMessage, WelcomeMessage } from "../protocol/signaling/index.ts";
 import type { SitePolicy } from "../protocol/signaling/policy.ts";
@@ -13,6 +14,8 @@ import type { RivuletStats } from "./stats/statistics.ts";
 /** The part of a plugin that runs in a page without an engine, from its `load` event on. */
 export interface WaitingPlugin {
   stats(): Partial<RivuletStats>;
+  /** The page holds another segment. */
+  onHeld?(): void;
   /** The engine starts, or the instance is destroyed. */
   close(): void;
 }
@@ -23,7 +26,7 @@ export interface WaitingVisit extends UnmeasuredVisit {
   readonly account: Account;
   readonly stats: RivuletStats;
   readonly isWanted: boolean;
-  readonly page: { readonly emitter: Emitter<RivuletEvents> };
+  readonly page: { readonly emitter: Emitter<RivuletEvents>; readonly stoppedTitles?: ReadonlySet<string> };
   /** Only a script tag observes the page's requests. */
   readonly requests?: {
     readonly timings: readonly Timing[];
@@ -32,6 +35,8 @@ export interface WaitingVisit extends UnmeasuredVisit {
   };
   readonly held: { readonly latest: readonly { url: string; sizeBytes: number; details: KeptDetails }[] };
   onHeld: (() => void) | undefined;
+  /** Stores the held segments, although memory has room for them. */
+  spillHeld(): void;
 }
 
 /** Likewise, of `Presence`. */
@@ -41,13 +46,14 @@ export interface WaitingPresence {
   readonly policy: SitePolicy;
   readonly group: VisitGroup;
   readonly swarms: ReadonlyMap<unknown, number>;
+  offered: ReadonlySet<ContentId> | undefined;
   readonly seeds: boolean;
   readonly isPending: boolean;
   send(message: ClientMessage): void;
-  on(name: "change" | "closing", listener: () => void): () => void;
+  on(name: "change" | "closing" | "offer", listener: () => void): () => void;
 }
 
-/** The export `start` of `rivulet-waiting-reports.js`. */
+/** The export `start` of `rivulet-waiting-reports.js` and `rivulet-watched.js`. */
 export type StartWaiting = (
   visit: WaitingVisit,
   page: {

@@ -392,6 +392,8 @@ export interface Announcement {
   readonly file?: true;
   /** With `file`: it is a meeting swarm, and so a content's main source of peers. Not sent to the server. */
   readonly isMeeting?: true;
+  /** With `file`: see `AnnounceMessage.watched`. */
+  readonly watched?: true;
   /** Set for a guarded swarm, on the way to the tracker. */
   readonly title?: Title;
   /** See `AnnounceMessage.alone`. */

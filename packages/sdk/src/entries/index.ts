@@ -21,6 +21,7 @@ import { Symptoms } from "../page/advice/symptoms.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
 import * as network from "../serverless/index.ts";
 import * as chain from "../video/chain/index.ts";
+import * as watched from "../video/watched/index.ts";
 import { WHOLE_BUNDLE } from "./whole-bundle.ts";
 
 export * from "./common-exports.ts";
@@ -39,7 +40,7 @@ export class Rivulet extends Client {
   constructor(options: GivenOptions, environment?: Environment) {
     super(options, environment, {
       ...WHOLE_BUNDLE,
-      extension: async (name) => ({ chain, ipfs, network })[name],
+      extension: async (name) => ({ chain, ipfs, network, watched })[name],
     });
     if (!environment && globalThis.document && webRtcSupported())
       watches.set(this, watchSymptoms(this, options));

@@ -27,6 +27,7 @@ const IMPORTS: { readonly [Name in keyof Modules]: () => Promise<Modules[Name]> 
   advice: () => import("../page/advice/index.ts"),
   diagnosis: () => import("../page/diagnosis.ts"),
   "waiting-reports": () => import("../client/stats/waiting-reports.ts"),
+  watched: () => import("../video/watched/index.ts"),
   chain: () => import("../video/chain/index.ts"),
   ipfs: () => import("../ipfs/index.ts"),
   network: () => import("../serverless/index.ts"),

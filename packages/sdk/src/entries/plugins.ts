@@ -15,3 +15,4 @@ export { splitManifest } from "../site/split-manifest.ts";
 export { chain } from "../video/chain/plugin.ts";
 export { streams } from "../video/hashes/index.ts";
 export { live } from "../video/live/index.ts";
+export { watched } from "../video/watched/plugin.ts";

@@ -106,6 +106,7 @@ export class EngineStarter {
     const loader = this.#loader;
     const { options } = this.#visit;
     if (options.superPeers?.length) loader.preload("network");
+    if (options.seedWatched) loader.preload("watched");
     if (isIpfs(options.manifest ?? "")) loader.preload("ipfs");
   }
 }

@@ -21,6 +21,7 @@ export interface Modules extends Record<ExtensionName, unknown> {
   readonly stored: typeof import("./stored-segments.ts");
   readonly advice: typeof import("./advice/index.ts");
   readonly diagnosis: typeof import("./diagnosis.ts");
+  readonly watched: { readonly start: StartWaiting };
   readonly "waiting-reports": QualityScript & { readonly start: StartWaiting };
 }
 

@@ -6,6 +6,7 @@ const PLAIN: Readonly<Record<string, RegExp>> = {
   token: /string|function/,
   streamId: /function/,
   upload: /boolean/,
+  seedWatched: /boolean/,
 };
 
 /** True for options that are valid without loading the rules for them. */

@@ -51,6 +51,7 @@ const OPTION_READERS: Readonly<Record<string, Reader>> = {
   // A regular expression may have commas, and a URL's path has no spaces.
   ignorePath: optional((text) => text.match(/\S+/g)),
   searchable: flag,
+  seedWatched: flag,
   fileSwarms: permission,
   streamDiscovery: flag,
   streamId: optional((text) => (url: string) => text.split("{path}").join(new URL(url).pathname)),

@@ -83,7 +83,8 @@ export class TagVisit extends Visit {
   protected async open(): Promise<AwakePage> {
     const { scripts, options } = this;
     // A viewer has no files to seed, no elements to serve and no links to prefetch.
-    const isViewer = this.hasPlayer && !options.manifest && !this.#hasServiceWorker && !this.ipfs;
+    const isViewer =
+      (this.hasPlayer || options.seedWatched) && !options.manifest && !this.#hasServiceWorker && !this.ipfs;
     const loading = loadSite(scripts, isViewer ? "viewer" : "site");
     // Each would cost another round trip behind the page's own files. The engine worker finds its script in the HTTP cache.
     if (!isViewer) scripts.add(scripts.linkTo("core"));

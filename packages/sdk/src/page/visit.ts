@@ -11,6 +11,7 @@ import type { GivenOptions } from "../client/options.ts";
 import { pageStorage } from "../client/page-storage.ts";
 import type { PlayerState } from "../client/quality/measured-media.ts";
 import type { RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
+import { removeFromWatchList } from "../client/segments/stored/watch-list.ts";
 import { setupWaitMs } from "../client/setup-wait.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { deferred, resultWithin, sleep, within } from "../platform/timers.ts";
@@ -153,6 +154,11 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       this.#engineLoadMs = engineLoadMs(bytes.byteLength, details.timing?.bodyMs ?? 0);
     this.#count("too-early", this.held.add(url, bytes, details, this.#spill));
     this.onHeld?.();
+    for (const plugin of this.plugins) plugin.onHeld?.();
+  }
+
+  spillHeld(): void {
+    this.held.spillAll(this.#spill);
   }
 
   bypassed(bytes: number): void {
@@ -171,6 +177,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   }
 
   stopSeeding(playlist: string): void {
+    removeFromWatchList(pageStorage, playlist);
     this.waiting?.stopSeeding(playlist);
   }
 
@@ -233,15 +240,19 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     const mayConnect = Promise.all([this.#checked, this.#begun.promise]);
     const waiting = new WaitingPage(this.options, { wake, explain }, mayConnect, this.waitingSite);
     this.waiting = waiting;
-    const loadReports = async () => {
+    const startPlugin = async (name: "waiting-reports" | "watched") => {
       await this.#begun.promise;
       await this.#firstFrame();
       if (this.isWanted || waiting.isStopped) return;
-      const { start } = await this.scripts.load("waiting-reports");
+      const { start } = await this.scripts.load(name);
       if (!this.isWanted && !waiting.isStopped) this.plugins.push(start(this, waiting));
     };
-    if (document.readyState === "complete") loadReports().catch(wake);
-    else addEventListener("load", () => loadReports().catch(wake));
+    const startPlugins = () => {
+      startPlugin("waiting-reports").catch(wake);
+      if (this.options.seedWatched) startPlugin("watched").catch(warnInConsole);
+    };
+    if (document.readyState === "complete") startPlugins();
+    else addEventListener("load", startPlugins);
   }
 
   #wakeAfterFirstFrame(): void {

@@ -107,7 +107,7 @@ export class Directory {
   announce(announcer: Announcer, message: Omit<AnnounceMessage, "type">, now: number): AnnounceResult {
     const { peer, address, group, isSuperPeer, isSeeder, gate } = announcer;
     const { content, want, complete, have, free, title, nat, playing } = message;
-    const isPassive = isPassiveAnnounce(message, this.member(peer, content));
+    const isPassive = message.watched === true && want === 0;
     const refusal = this.#admit(announcer, message, isPassive);
     if (refusal) return { outcome: "refused", ...refusal };
     const swarm =
@@ -385,17 +385,6 @@ export class Directory {
     for (const [content, swarm] of this.#swarms)
       for (const member of swarm.members) if (member.home === home) this.#remove(content, swarm, member);
   }
-}
-
-/**
- * A viewer that has enough peers wants none either, but it sends `free`. A passive member may send that later, to say that it
- * is full.
- */
-function isPassiveAnnounce(
-  { file, want, complete, free }: Pick<AnnounceMessage, "file" | "want" | "complete" | "free">,
-  known: Member | undefined,
-): boolean {
-  return file === true && want === 0 && !complete && (free === undefined || known?.isPassive === true);
 }
 
 function isOneShort(swarm: Swarm, gate: Gate | undefined): boolean {

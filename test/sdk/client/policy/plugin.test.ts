@@ -75,6 +75,15 @@ test("a dry run announces, is told of nobody, refuses offers, and is the reason 
   assert.deepEqual([sent, received], [[{ type: "refuse" }], []]);
 });
 
+test("the viewers of a watched title are no company for the page's own", () => {
+  const { policy, tracker, respond } = stage();
+  for (const isWatched of [true, false]) {
+    tracker.announce(TRACK, { ...ANNOUNCE, ...(isWatched && { watched: true }) });
+    respond(TRACK, 5);
+    assert.equal(policy.audience.hasOthers, !isWatched);
+  }
+});
+
 test("a dry run below minViewers promises no saving", () => {
   const { policy, respond } = stage({ mode: "dry-run", minViewers: 3 });
   for (const swarm of [TITLE, TRACK]) respond(swarm, 2);

@@ -88,8 +88,14 @@ test("a watched title is announced with its position at the tracker's interval, 
   seeder.input({ type: "disconnected", peer: peerNo(3) });
   seeder.wait(119_000);
   assert.deepEqual(
-    of(seeder.effects, "announce").map(({ want, free, playing }) => ({ want, free, playing })),
-    [{ want: 0, free: 6, playing }],
+    of(seeder.effects, "announce").map(({ want, free, playing, watched, isMeeting }) => ({
+      want,
+      free,
+      playing,
+      watched,
+      isMeeting,
+    })),
+    [{ want: 0, free: 6, playing, watched: true, isMeeting: undefined }],
   );
   assert.equal(announces(seeder.wait(1000), WATCHED).length, 1);
   assert.deepEqual(of(seeder.effects, "dial"), []);

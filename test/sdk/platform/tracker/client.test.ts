@@ -138,6 +138,16 @@ test("a refused file swarm is an empty response, and no further one is tried", T
   assert.deepEqual(log.names, ["up", "peers", "peers", "peers"]);
 });
 
+test("a refused watched title keeps the page out of no other swarm", TIMEOUT, async (t) => {
+  const { server, log, tracker } = await stageUp(t);
+  tracker.announce(VIDEO, { ...FILE, want: 0, watched: true });
+  await server.received(2);
+  server.send({ type: "error", code: "too-many-rooms", message: "No.", about: { content: VIDEO } });
+  await log.until("peers");
+  tracker.announce(SONG, FILE);
+  assert.deepEqual(await server.received(3), { type: "announce", content: SONG, ...FILE });
+});
+
 test("file swarms are announced after all manifests on a new connection", TIMEOUT, async (t) => {
   const { server, tracker } = await stage(t);
   tracker.announce(VIDEO, FILE);

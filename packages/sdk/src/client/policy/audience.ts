@@ -5,10 +5,17 @@ export class Audience {
   readonly #members = new Map<ContentId, number>();
   /** Swarms whose announce has no response yet. */
   readonly #awaited = new Set<ContentId>();
+  /** Those of watched titles. */
+  readonly #watched = new Set<ContentId>();
 
   /** The size of the largest swarm; 0 while none is known. */
   get size(): number {
     return Math.max(0, ...this.#members.values());
+  }
+
+  /** Whether a swarm has another member, and the page wants something there. */
+  get hasOthers(): boolean {
+    return [...this.#members].some(([swarm, members]) => members > 1 && !this.#watched.has(swarm));
   }
 
   /** Whether `size` is known, and no response in flight can raise it. */
@@ -20,7 +27,9 @@ export class Audience {
     return this.#members.get(swarm) ?? 0;
   }
 
-  announced(swarm: ContentId): void {
+  announced(swarm: ContentId, isWatched = false): void {
+    if (isWatched) this.#watched.add(swarm);
+    else this.#watched.delete(swarm);
     this.#awaited.add(swarm);
   }
 
@@ -32,6 +41,7 @@ export class Audience {
   left(swarm: ContentId): void {
     this.#awaited.delete(swarm);
     this.#members.delete(swarm);
+    this.#watched.delete(swarm);
   }
 
   clear(): void {

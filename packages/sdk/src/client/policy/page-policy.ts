@@ -64,8 +64,7 @@ export class PagePolicy implements Policy {
 
   get reason(): PolicyReason | undefined {
     if (!this.announces) return this.limit;
-    const { size } = this.audience;
-    if (size < 2) return undefined;
+    if (!this.audience.hasOthers) return undefined;
     return this.#isTooSmall ? "site-policy" : (this.uploadLimit ?? this.limit);
   }
 

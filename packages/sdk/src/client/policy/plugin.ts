@@ -58,7 +58,7 @@ export function policyHooks(policy: PagePolicy, discovery: Discovery, now: () =>
 
     beforeAnnounce(swarm, announcement) {
       if (!policy.announces) return undefined;
-      audience.announced(swarm);
+      audience.announced(swarm, announcement.watched);
       return {
         ...announcement,
         // The server lists a peer without free slots to nobody.

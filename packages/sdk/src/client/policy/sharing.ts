@@ -35,7 +35,7 @@ export type PolicyReason = "site-policy" | "site-group" | "control-group" | "dry
 /** What the site's policy means for this visit. It only restricts: the options and the visitor's conditions apply besides. */
 export interface Policy {
   readonly group: VisitGroup;
-  readonly audience: { readonly size: number };
+  readonly audience: { readonly size: number; readonly hasOthers: boolean };
   /** Whether the page joins its swarms at the signaling server. */
   readonly announces: boolean;
   /** Whether the page offers its pieces, if only to an audience that is still to come. */

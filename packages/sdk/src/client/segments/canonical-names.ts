@@ -16,6 +16,8 @@ export interface CanonicalNames {
   /** The same, if the option `streamId` has named it. */
   readonly ownTitle: string | undefined;
   readonly canonical: (url: string) => string;
+  /** The same by the server's rules alone. */
+  readonly byService: (url: string) => string;
 }
 
 /** The names that all viewers have in common for a playlist and its segments, by the server's rules and the page's. */
@@ -31,9 +33,11 @@ export function canonicalNames(
   // A token's claim may name the session.
   const loosely = authHeaders ? (url: string) => url : withoutSession;
   const ownTitle = ownName(streamId, playlist);
+  const byService = canonicalUrl(service);
   return {
     ownTitle,
-    title: ownTitle ?? loosely(canonicalUrl({ ignoreQuery, ignorePath })(canonicalUrl(service)(playlist))),
+    byService,
+    title: ownTitle ?? loosely(canonicalUrl({ ignoreQuery, ignorePath })(byService(playlist))),
     canonical: (url) => loosely(byPage(url)),
   };
 }

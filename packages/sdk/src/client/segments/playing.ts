@@ -35,29 +35,38 @@ export class PlayedTrack {
     const request = ++this.#requests;
     const place = this.#placeOf(segment);
     if (!place) return undefined;
-    const { name, position } = place;
+    const { name } = place;
     const bytes = segment.end - segment.start;
     const main = this.#main;
     const isRecent = main && (request < main.request + RECENT_REQUESTS || now < main.at + RECENT_MS);
     if (isRecent && main.name !== name && bytes <= main.bytes) return undefined;
     this.#main = { name, bytes, request, at: now };
-    const hasPosition = !this.#geometry.isBroadcast && Number.isSafeInteger(position);
-    return { track: hashOf(name), ...(hasPosition && { segment: position }) };
+    return this.#geometry.isBroadcast ? { track: hashOf(name) } : playingOf(place);
   }
 
-  #placeOf({
-    resource,
-    start,
-    end,
-  }: Segment): { readonly name: string; readonly position: number } | undefined {
+  #placeOf({ resource, start, end }: Segment): TrackPlace | undefined {
     const { path, sizeBytes } = this.#geometry.resource(resource);
     if (end - start < sizeBytes && !this.#geometry.live) return { name: path, position: start };
-    const url = `///${path.replace(PART_NUMBERS, (_, whole: string, part: string) => whole + part.padStart(3, "0"))}`;
-    this.#tracks.played(url);
-    const name = this.#tracks.nameOf(url);
-    if (name === undefined) return undefined;
-    return { name, position: Number.parseInt(url.slice(name.indexOf("*")), 10) };
+    return placeInTrack(path, this.#tracks);
   }
+}
+
+interface TrackPlace {
+  readonly name: string;
+  readonly position: number;
+}
+
+/** Adds a segment's path to those that `tracks` has seen. Undefined while its track has no name. */
+export function placeInTrack(path: string, tracks: TrackNames): TrackPlace | undefined {
+  const url = `///${path.replace(PART_NUMBERS, (_, whole: string, part: string) => whole + part.padStart(3, "0"))}`;
+  tracks.played(url);
+  const name = tracks.nameOf(url);
+  if (name === undefined) return undefined;
+  return { name, position: Number.parseInt(url.slice(name.indexOf("*")), 10) };
+}
+
+export function playingOf({ name, position }: TrackPlace): Playing {
+  return { track: hashOf(name), ...(Number.isSafeInteger(position) && { segment: position }) };
 }
 
 function hashOf(name: string): number {

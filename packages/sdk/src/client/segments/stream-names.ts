@@ -1,5 +1,5 @@
 import type { SegmentPlace } from "../../content/segment-query.ts";
-import { canonicalUrl, type IgnoreRules, withoutSession } from "../../content/stream-urls.ts";
+import { type IgnoreRules, withoutSession } from "../../content/stream-urls.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { CheckedOptions } from "../options.ts";
 import { segmentUrl } from "./byte-ranges.ts";
@@ -16,17 +16,14 @@ export class StreamNames {
   readonly ownTitle: string | undefined;
   /** The same for all viewers' URLs of one segment. */
   readonly canonical: (url: string) => string;
-  readonly #service: IgnoreRules;
   readonly #atService: (url: string) => string;
-  readonly #byService: (url: string) => string;
+  readonly byService: (url: string) => string;
 
   constructor(playlist: string, service: IgnoreRules, options: CheckedOptions) {
     const { mediaQuery } = options;
-    const byService = canonicalUrl(service);
-    const { title, ownTitle, canonical } = canonicalNames(playlist, service, options);
+    const { title, ownTitle, canonical, byService } = canonicalNames(playlist, service, options);
     this.canonical = canonical;
-    this.#service = service;
-    this.#byService = byService;
+    this.byService = byService;
     // With `match`, a signature may select the bytes.
     this.#atService = mediaQuery === "match" ? keyOf : byService;
     this.ownTitle = ownTitle;
@@ -49,12 +46,12 @@ export class StreamNames {
   }
 
   placeOf(segment: PlayedSegment): SegmentPlace {
-    return placeAtService(segment, this.#service);
+    return placeAtService(segment, this);
   }
 
   /** False where `mediaQuery: "match"` demands a part of the URL that the service drops. */
   mayBeListed(url: string): boolean {
-    return this.#atService(url) === this.#byService(url);
+    return this.#atService(url) === this.byService(url);
   }
 
   /** See `suggestRules`. */

@@ -7,7 +7,7 @@ export const reasons: Plugin = {
       now: environment.now,
       unreachable,
       restriction: () => (conditions.sharingLimit === "no-peers" ? "visitor-policy" : policy.reason),
-      isUnpaired: () => !!provided(hooks, "nat")?.limitsPairing && policy.audience.size > 1,
+      isUnpaired: () => !!provided(hooks, "nat")?.limitsPairing && policy.audience.hasOthers,
     });
     classifier.onState(discovery.state);
     return classifier;

@@ -87,13 +87,14 @@ export function announceDue(state: EngineState): void {
   for (const content of due) {
     const { playing, viewing, watched } = contentOfSwarm(state, content) ?? {};
     if (watched) {
+      // Without `isMeeting`, so that the overlay does not learn of it.
       state.effects.push({
         type: "announce",
         content,
         want: 0,
         complete: false,
         file: true,
-        isMeeting: true,
+        watched: true,
         free: freeForGuests,
         ...aloneInGroup(state),
         ...(watched.playing && { playing: watched.playing }),

@@ -45,12 +45,16 @@ export class HeldSegments {
     this.latest.push({ url, body, details, sizeBytes: body.byteLength, loadedAt: performance.now() });
     while (this.latest.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > MAX_MEMORY_BYTES) {
       // Also those that stay in memory, which a reload would lose.
-      if (spill) for (const segment of this.latest) void this.#spill(segment, spill);
+      this.spillAll(spill);
       const oldest = this.latest.shift() as HeldSegment;
       if (!oldest.details.isCounted) droppedBytes += oldest.sizeBytes;
       oldest.body = undefined;
     }
     return droppedBytes;
+  }
+
+  spillAll(spill: Spill | undefined): void {
+    if (spill) for (const segment of this.latest) void this.#spill(segment, spill);
   }
 
   /** The oldest first. */

@@ -44,6 +44,8 @@ export interface WaitingEvents {
 }
 
 interface PresenceEvents {
+  /** What the page may offer may have changed: by a welcome, a policy, `setUpload` or `stopSeeding`. */
+  offer: undefined;
   /** Any of the getters may have changed. */
   change: undefined;
   /** The last chance to send on this socket. */
@@ -54,6 +56,8 @@ interface PresenceEvents {
 export class Presence extends Emitter<PresenceEvents> {
   /** The number of members of each; 0 before the server's response. */
   readonly swarms = new Map<ContentId, number>();
+  /** Those that a plugin has announced for `seedWatched`. The page wants no peers there, and can do without them. */
+  declare offered: ReadonlySet<ContentId> | undefined;
   /** Signals of other peers, for the engine. */
   readonly queued: IntroducedMessage[] = [];
   /** Undefined while the server is not connected. */
@@ -157,6 +161,7 @@ export class Presence extends Emitter<PresenceEvents> {
 
   leaveTitle(playlist: string): void {
     for (const swarm of this.swarms.keys()) if (this.#playlists[swarm] === playlist) this.#leave(swarm);
+    this.emit("offer", undefined);
   }
 
   #leave(content: ContentId): void {
@@ -194,6 +199,7 @@ export class Presence extends Emitter<PresenceEvents> {
 
   announceAll(): void {
     if (this.welcome) for (const swarm of this.swarms.keys()) this.#announce(swarm);
+    this.emit("offer", undefined);
   }
 
   /** Nothing in a message reaches the page, and the engine validates what is queued. */
@@ -219,6 +225,7 @@ export class Presence extends Emitter<PresenceEvents> {
 
   #onError(message: ErrorMessage): void {
     const content = message.about?.content;
+    if (content && this.offered?.has(content)) return;
     // A page can do without file swarms, which a token's `contents` and the server's limits refuse first.
     if (content && this.#fileSwarms.has(content)) {
       this.#refusesFiles = true;

@@ -15,7 +15,7 @@ import {
 } from "../../client/segments/stored/index-entry.ts";
 import { placeSegment } from "../../client/segments/stored/placement.ts";
 import { MIN_PIECE_BYTES } from "../../content/limits.ts";
-import { NO_RULES, withoutPlayerParameters } from "../../content/stream-urls.ts";
+import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { sha256 } from "../../platform/crypto.ts";
 import { canReadHttpCache } from "../../platform/origin/http-cache.ts";
@@ -72,7 +72,8 @@ export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms
         mayCopy: true,
         ageMs: performance.now() - loadedAt,
       },
-      { names, service: service ?? NO_RULES, canReadHttpCache },
+      // A cached `rivulet.js` of 0.5.0 gives no `byService`.
+      { names: { ...names, byService: names.byService ?? names.canonical }, canReadHttpCache },
     );
     const isStored = placed.keptIn !== "http-cache";
     if (isStored && !mayStore(options)) return undefined;

@@ -19,7 +19,8 @@ const JOINED_WITHIN_MS = 15 * second;
 export function takeOver(presence: Presence): WebSocket | undefined {
   const socket = presence.release();
   if (!socket) return undefined;
-  const { swarms, queued } = presence;
+  const { queued, offered = [] } = presence;
+  const swarms = new Set([...presence.swarms.keys(), ...offered]);
   let isWelcomed = false;
   const onMessage = (event: MessageEvent<string>) => {
     const message: ServerMessage = JSON.parse(event.data);
@@ -37,7 +38,7 @@ export function takeOver(presence: Presence): WebSocket | undefined {
     if (socket.readyState !== socket.OPEN) return;
     // An engine that failed to start has not taken it.
     if (!isWelcomed) return socket.close();
-    for (const content of swarms.keys()) socket.send(JSON.stringify({ type: "leave", content }));
+    for (const content of swarms) socket.send(JSON.stringify({ type: "leave", content }));
   }, JOINED_WITHIN_MS);
   return socket;
 }

@@ -32,6 +32,8 @@ export interface SegmentIndex {
   ofTitle(title: string): Promise<IndexedSegment[]>;
   put(segment: IndexedSegment): Promise<void>;
   delete(key: string): Promise<void>;
+  /** Called when somebody has deleted the database. */
+  onGone?: () => void;
 }
 
 /** A quota of 2 GiB in segments of 128 KiB. */
@@ -41,11 +43,15 @@ const TRIM_EVERY = 256;
 
 /** Opens the database at the first use. */
 export function openSegmentIndex(): SegmentIndex {
-  const { store } = connect(SEGMENT_INDEX, undefined, (created) => {
-    for (const field of ["title", "loadedAt"]) created.createIndex(field, field);
-  });
+  const { store } = connect(
+    SEGMENT_INDEX,
+    () => index.onGone?.(),
+    (created) => {
+      for (const field of ["title", "loadedAt"]) created.createIndex(field, field);
+    },
+  );
   let puts = 0;
-  return {
+  const index: SegmentIndex = {
     get: (key) => get(key, store),
     async put(segment) {
       await Promise.all([
@@ -57,6 +63,7 @@ export function openSegmentIndex(): SegmentIndex {
     ofTitle: (title) =>
       store("readonly", (records) => promisifyRequest(records.index("title").getAll(title))),
   };
+  return index;
 }
 
 async function trim(records: IDBObjectStore): Promise<void> {

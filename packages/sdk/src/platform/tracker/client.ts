@@ -248,7 +248,8 @@ export class TrackerClient implements Tracker {
       content && this.#announced.get(content)?.title && message.code === "content-not-allowed";
     if (to && dial && (message.code === "unknown-peer" || hasLeft)) events.onUnknownPeer(to, dial);
     else if (content && this.#announced.get(content)?.file && !isOfTitle) {
-      this.#refusesFiles = true;
+      // Watched titles have limits of their own.
+      this.#refusesFiles ||= !this.#announced.get(content)?.watched;
       this.#announced.delete(content);
       events.onPeers(content, [], REFUSED_FILE_INTERVAL_MS);
     } else if (!hasLeft) events.onRefused(refusal(message));

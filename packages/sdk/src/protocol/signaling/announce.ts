@@ -8,7 +8,7 @@ import { decodeTitle, type Title } from "./vouch.ts";
  * peer -> server; the response is peers
  *
  *   { "type": "announce", "content": <64 hex digits>, "want": 0..50, "complete": true | false,
- *     "have"?: <16 hex digits>, "free"?: 0..255, "file"?: true, "alone"?: true,
+ *     "have"?: <16 hex digits>, "free"?: 0..255, "file"?: true, "watched"?: true, "alone"?: true,
  *     "nat"?: "cone" | "symmetric" | "blocked", "playing"?: { "track": 0..2^32 - 1, "segment"?: 0.. },
  *     "title"?: { "content": <64 hex digits>, "url": "https://…" } }
  *
@@ -28,6 +28,8 @@ export interface AnnounceMessage {
   readonly free?: number;
   /** The swarm is that of one file. The peer can do without it, so it is the first to be refused. */
   readonly file?: boolean;
+  /** The peer only seeds a title that it has watched, and dials nobody here. Servers up to 0.5.0 ignore it. */
+  readonly watched?: boolean;
   /** The swarm is guarded, and `content` is the hash of `guardedSwarmName`. */
   readonly title?: Title;
   /** Left out until the peer has found out. */
@@ -56,6 +58,7 @@ export function decodeAnnounceMessage(fields: Fields): AnnounceMessage {
     ...fields.maybe("have", parseCoverage),
     ...fields.maybe("free", () => fields.integer("free", 0, MAX_FREE_CONNECTIONS)),
     ...fields.maybe("file", () => fields.flag("file")),
+    ...fields.maybe("watched", () => fields.flag("watched")),
     ...fields.maybe("title", decodeTitle),
     ...fields.maybe("nat", parseNatKind),
     ...fields.maybe("playing", decodePlaying),

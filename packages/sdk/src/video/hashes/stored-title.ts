@@ -17,8 +17,9 @@ import type { StreamParts } from "./stream-parts.ts";
 /** Of a track that earlier pages have loaded, the latest are offered to peers. The engine holds 2,000 segments of a title. */
 const MAX_EARLIER = 1800;
 
-interface StoredTitleParts extends StreamParts, Pick<SegmentWriter, "names" | "service"> {
+interface StoredTitleParts extends StreamParts, Pick<SegmentWriter, "names"> {
   readonly segments: Pick<ListedSegments, "keep">;
+  readonly playlist: string;
   readonly isLive: boolean;
   readonly lasting: LastingIndex | undefined;
 }
@@ -63,6 +64,8 @@ export class StoredTitle {
     const mayCopy = hasBytes && maySeed(this.#parts);
     const placed = placeSegment(segment, { ...received, headers, mayCopy, ageMs }, this.#writer);
     void this.index.add(segment, placed);
+    const { session, playlist, lasting } = this.#parts;
+    if (lasting) for (const hook of session.hooks) hook.onStored?.(playlist, segment.url);
     // The HTTP cache has it under the response's URL.
     if (placed.keptIn === "http-cache" && responseUrl !== placed.key) return false;
     return (await this.#offer([placed], true)).length > 0;

@@ -7,7 +7,6 @@ import { NO_RULES } from "#sdk/content/stream-urls.ts";
 const SITE = "https://site.example";
 const WRITER = {
   names: canonicalNames(`${SITE}/index.m3u8`, NO_RULES, { ignoreQuery: ["v"] }),
-  service: NO_RULES,
   canReadHttpCache: (url: string) => url.startsWith(SITE),
 };
 

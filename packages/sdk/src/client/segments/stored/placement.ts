@@ -1,5 +1,5 @@
 import { placeOf, type SegmentPlace } from "../../../content/segment-query.ts";
-import { canonicalUrl, type IgnoreRules, withoutSession } from "../../../content/stream-urls.ts";
+import { withoutSession } from "../../../content/stream-urls.ts";
 import type { IndexedSegment } from "../../../platform/store/segment-index.ts";
 import { parseSegmentUrl, segmentUrl } from "../byte-ranges.ts";
 import type { CanonicalNames } from "../canonical-names.ts";
@@ -8,9 +8,7 @@ import { latestExpiry, type SegmentVersion } from "./index-entry.ts";
 
 /** A page that keeps the segments of one title, with an engine or without. */
 export interface SegmentWriter {
-  readonly names: Pick<CanonicalNames, "title" | "canonical">;
-  /** The manifest service's rules. */
-  readonly service: IgnoreRules;
+  readonly names: Pick<CanonicalNames, "title" | "canonical" | "byService">;
   /** Undefined: there is no HTTP cache. */
   readonly canReadHttpCache: ((url: string) => boolean) | undefined;
 }
@@ -42,20 +40,26 @@ export function placeSegment(
     title: writer.names.title,
     file,
     lastModified,
-    place: placeAtService(segment, writer.service),
+    place: placeAtService(segment, writer.names),
     freshUntil: latestExpiry(headers) - ageMs,
     keptIn: !responseUrl ? "store" : mayCopy && !isReadable ? "both" : "http-cache",
   };
 }
 
 /** See `IndexedSegment.key`. */
-export function indexKeyOf(segment: SegmentAddress, { canonical }: SegmentWriter["names"]): string {
+export function indexKeyOf(
+  segment: SegmentAddress,
+  { canonical }: Pick<CanonicalNames, "canonical">,
+): string {
   return idOfSegment(segmentUrl(canonical(segment.url), segment.range), segment);
 }
 
 /** Where the service's download budget counts a segment. */
-export function placeAtService({ url, range }: SegmentAddress, service: IgnoreRules): SegmentPlace {
-  return placeOf(withoutSession(canonicalUrl(service)(url)), range?.start);
+export function placeAtService(
+  { url, range }: SegmentAddress,
+  { byService }: SegmentWriter["names"],
+): SegmentPlace {
+  return placeOf(withoutSession(byService(url)), range?.start);
 }
 
 /** `only-if-cached` does not find byte ranges. */

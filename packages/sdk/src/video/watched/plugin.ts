@@ -1,0 +1,23 @@
+import type { Plugin } from "../../client/plugin.ts";
+import { ListedSegments } from "../hashes/listed-segments.ts";
+import { SegmentLists } from "../hashes/segment-lists.ts";
+import type { WatchedSeeder } from "./index.ts";
+
+/** Loads `rivulet-watched.js` for a page with the option `seedWatched`. */
+export const watched: Plugin = {
+  start(session) {
+    const { options, extension, problem, storage } = session.parts;
+    if (!options.seedWatched || !storage) return undefined;
+    const parts = { ...session.parts, session, storage, ListedSegments, SegmentLists };
+    const seeder = (extension("watched") as Promise<typeof import("./index.ts")>)
+      .then(({ WatchedSeeder }) => new WatchedSeeder(parts))
+      .catch(problem);
+    const tell = (call: (seeder: WatchedSeeder) => void) => void seeder.then((one) => one && call(one));
+    return {
+      onVideo: (playlist) => tell(({ titles }) => titles.played(playlist)),
+      onStored: (playlist, url) => tell(({ titles }) => titles.record(playlist, url)),
+      onStopSeeding: () => tell(({ titles }) => titles.review()),
+      close: () => tell((one) => one.close()),
+    };
+  },
+};

@@ -1,0 +1,85 @@
+import type { ContentId } from "../../base/ids.ts";
+import { pageStorage } from "../../client/page-storage.ts";
+import { mayStore } from "../../client/policy/may-store.ts";
+import { playlistOrFolder } from "../../client/segments/canonical-names.ts";
+import type { StartWaiting } from "../../client/waiting-plugin.ts";
+import { sha256 } from "../../platform/crypto.ts";
+import { openSegmentIndex } from "../../platform/store/segment-index.ts";
+import { pageUrl } from "../../platform/urls.ts";
+import { type Offer, WatchedTitles } from "./watched-titles.ts";
+
+/** A page without an engine announces its watched titles, and asks for no peers there. So only a viewer's signal wakes it. */
+export const start: StartWaiting = (visit, { presence }) => {
+  const { options, page, held } = visit;
+  const offered = new Set<ContentId>();
+  /** That of the connection on which `offered` was announced. */
+  let welcome: unknown;
+  presence.offered = offered;
+
+  const announce = (offers: readonly Offer[]) => {
+    if (welcome !== presence.welcome) offered.clear();
+    welcome = presence.welcome;
+    const wanted = new Map(offers.map(({ swarm, playing }) => [swarm, playing]));
+    for (const content of offered) {
+      if (wanted.has(content) && !presence.swarms.has(content)) continue;
+      offered.delete(content);
+      // The page's own player may be in that swarm by now.
+      if (!presence.swarms.has(content)) presence.send({ type: "leave", content });
+    }
+    for (const [content, playing] of wanted) {
+      if (offered.has(content) || presence.swarms.has(content)) continue;
+      offered.add(content);
+      presence.send({
+        type: "announce",
+        content,
+        want: 0,
+        complete: false,
+        file: true,
+        watched: true,
+        ...(playing && { playing }),
+      });
+    }
+  };
+
+  const maySeed = () => presence.seeds && mayStore(options);
+  const titles = new WatchedTitles({
+    options,
+    pageUrl: pageUrl(),
+    storage: pageStorage,
+    index: openSegmentIndex(),
+    hasher: sha256,
+    stoppedTitles: page.stoppedTitles,
+    service: () => presence.welcome?.manifests,
+    maySeed,
+    onOffers: announce,
+  });
+
+  const recorded = new WeakSet<object>();
+  let isStorable = false;
+  const record = () => {
+    for (const segment of presence.welcome && maySeed() ? held.latest : []) {
+      const { url, details } = segment;
+      if (recorded.has(segment) || !details.playback || details.playback.live) continue;
+      recorded.add(segment);
+      const playlist = playlistOrFolder(url, details.playback);
+      titles.played(playlist);
+      isStorable = titles.record(playlist, url);
+    }
+    // Without the option, a short viewing stays in memory, and is lost with the page.
+    if (isStorable) visit.spillHeld();
+  };
+
+  const stops = [
+    presence.on("offer", () => titles.review()),
+    presence.on("change", record),
+    () => titles.close(),
+  ];
+  record();
+  return {
+    stats: () => ({}),
+    onHeld: record,
+    close() {
+      for (const stop of stops) stop();
+    },
+  };
+};
