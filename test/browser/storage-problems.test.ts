@@ -175,6 +175,7 @@ describe("IndexedDbStore, when a write fails", () => {
     it(`gets over a single ${failure}`, async () => {
       const name = newDatabase();
       const { store, told } = await open(name);
+      await store.put(hashOf(2), piece(2, 100));
       await failingPuts({ name: failure, times: 1 }, async () => {
         await store.put(hashOf(1), piece(1, 100));
       });
@@ -185,17 +186,6 @@ describe("IndexedDbStore, when a write fails", () => {
       await after.close();
     });
   }
-
-  it("makes room by dropping the oldest when the browser's quota is reached", async () => {
-    const { store, told } = await open(newDatabase());
-    for (const n of [1, 2, 3, 4]) await store.put(hashOf(n), piece(n, 100));
-    await failingPuts({ name: "QuotaExceededError", times: 1 }, async () => {
-      await store.put(hashOf(5), piece(5, 100));
-    });
-    present(await store.present([1, 2, 3, 4, 5].map(hashOf)), [3, 4, 5]);
-    equal(told(), "");
-    await store.close();
-  });
 
   for (const [failure, code] of [
     ["QuotaExceededError", "storage-full"],

@@ -31,6 +31,8 @@ export const PERSONAL = "worker:personal";
 export const HEADS = "worker:heads";
 /** The stored files of prefetched pages (site/service-worker/next-pages.ts). */
 export const NEXT_PAGES = "worker:next-pages";
+/** The last write that the browser refused (browser-quota.ts). Pages write it, under the only prefix that earlier releases spare. */
+export const REFUSAL = "worker:refusal";
 
 /** The keys with this prefix. It must end in a colon: `;` is the next character. */
 export function rangeUnder(prefix: string): IDBKeyRange {

@@ -76,8 +76,10 @@ export class IndexedDbStore implements PieceStore {
         this.#refreshedAt = 0;
         this.#onChange?.();
       },
-      // Those of an oversized file stay in memory, as the page may not have read them yet.
-      onEvicted: (hash) => this.#memory.delete(hash),
+      // Memory stands in for a full disk. An oversized file's pieces stay too, as the page may not have read them yet.
+      onEvicted: (hash) => {
+        if (this.#records.allowedBytes === options.quotaBytes) this.#memory.delete(hash);
+      },
     });
     this.#index = this.#records.index;
     this.#memory = new ByteCache(this.#options.memoryBytes);
@@ -97,7 +99,7 @@ export class IndexedDbStore implements PieceStore {
   }
 
   async present(hashes: readonly string[], mayBeOutdated = false): Promise<ReadonlySet<string>> {
-    const isOld = mayBeOutdated ? this.#records.needsRecount : this.#isIndexOld;
+    const isOld = !mayBeOutdated && this.#isIndexOld;
     // Another tab may have stored the missing ones. If the index cannot be read, the known one is used.
     if (isOld && !this.#closing && !hashes.every((hash) => this.#has(hash)))
       await this.#refresh().catch(() => undefined);
@@ -120,7 +122,7 @@ export class IndexedDbStore implements PieceStore {
     const own = ownBuffer(bytes);
     this.#reads.delete(hash);
     this.#remember(hash, own);
-    if (!this.#isPaused && own.byteLength <= Math.min(allowedBytes, pendingBytes - bytesOf(this.#pending)))
+    if (!this.#isPaused && own.byteLength <= pendingBytes - bytesOf(this.#pending))
       await this.#enqueue(hash, { bytes: own, isOversized: fileBytes > allowedBytes });
     else this.#onChange?.();
   }
@@ -233,7 +235,8 @@ export class IndexedDbStore implements PieceStore {
     this.#used.clear();
     try {
       if (this.#isPaused) for (const hash of batch.keys()) this.#index.delete(hash);
-      else {
+      else if (batch.size + used.length > 0) {
+        await this.#records.recount();
         await this.#records.write(batch, used);
         if (bytesOf(batch) > 0) this.#pauseMs = FIRST_PAUSE_MS;
       }

@@ -1,6 +1,10 @@
+import { promisifyRequest } from "idb-keyval";
+import { minute, second } from "../../base/time.ts";
+import { within } from "../timers.ts";
 import { Beginnings } from "./beginnings.ts";
+import { BrowserQuota } from "./browser-quota.ts";
 import { type Connection, connect } from "./connection.ts";
-import { commit, indexKey, isQuotaError, PieceIndex, readIndex } from "./indexeddb-records.ts";
+import { commit, indexKey, isQuotaError, PieceIndex, REFUSAL, readIndex } from "./indexeddb-records.ts";
 
 /** The new state of a record: these bytes, or undefined to delete it. */
 export interface RecordWrite {
@@ -11,8 +15,11 @@ export interface RecordWrite {
 
 type Batch = ReadonlyMap<string, RecordWrite>;
 
-/** Other tabs' writes count towards the quota too, so the index is read again after this share of it was written. */
+/** A write reads the index and the browser's estimate again after this share of the quota was written, or after this time. */
 const RECOUNT_SHARE = 1 / 4;
+const RECOUNT_MS = 1 * minute;
+/** How long a write waits for the browser's estimate. */
+const ESTIMATE_MS = 1 * second;
 /** When the store is full, files that are larger than its quota keep this share of it. */
 const OVERSIZED_SHARE = 1 / 4;
 /** A page's own writes do not evict the beginning of its title, up to this share of the quota. */
@@ -26,74 +33,94 @@ interface RecordStoreListener {
 }
 
 /**
- * Writes records and evicts the least recently used, for pages with and without an engine. The caller runs one `refresh` or
- * `write` at a time.
+ * Writes records and evicts the least recently used, for pages with and without an engine. The caller makes one call at a
+ * time.
  */
 export class RecordStore {
   readonly index = new PieceIndex(Date.now);
   readonly beginnings = new Beginnings();
   database: Connection;
-  /** `quotaBytes`, or less where the browser's quota is small. */
-  allowedBytes: number;
-  /** Resolves when `allowedBytes` is that of the last `refresh`. */
-  estimated: Promise<void> | undefined;
   readonly #quotaBytes: number;
+  readonly #browser = new BrowserQuota();
   readonly #listener: RecordStoreListener;
-  /** Since the index was last read. */
-  #writtenBytes = Number.POSITIVE_INFINITY;
+  #estimating: Promise<void> | undefined;
+  /** When the index was last read, and what was written since. */
+  #countedAt = 0;
+  #writtenBytes = 0;
 
   constructor(name: string, quotaBytes: number, listener: RecordStoreListener = {}) {
-    this.allowedBytes = this.#quotaBytes = quotaBytes;
+    this.#quotaBytes = quotaBytes;
     this.#listener = listener;
     this.database = connect(name, () => {
       this.index.refresh(new Map());
-      this.#writtenBytes = Number.POSITIVE_INFINITY;
+      this.#countedAt = 0;
       listener.onGone?.();
     });
   }
 
-  get needsRecount(): boolean {
-    return this.#writtenBytes > this.allowedBytes * RECOUNT_SHARE;
+  /** `quotaBytes`, or less where the browser's quota is small. */
+  get allowedBytes(): number {
+    return Math.min(this.#quotaBytes, this.#browser.allowedBytes);
   }
 
   /** Reads the index again, deletes incomplete records, and evicts when the store is over its quota. */
   async refresh(): Promise<void> {
-    const { entries, strays } = await this.database.store("readonly", readIndex);
+    const [{ entries, strays }, refusal] = await this.database.store("readonly", (store) =>
+      Promise.all([readIndex(store), promisifyRequest(store.get(REFUSAL))]),
+    );
     this.index.refresh(entries);
+    this.#countedAt = Date.now();
     this.#writtenBytes = 0;
-    // No read waits for the browser's estimate.
-    this.estimated = allowedBytes(this.#quotaBytes, this.index.bytes).then((bytes) => {
-      this.allowedBytes = bytes;
-    });
     const changes = new Map<IDBValidKey, unknown>(strays.map((key) => [key, undefined]));
-    this.#evict(changes, this.index.bytes - this.allowedBytes);
+    this.#evict(changes, this.index.bytes - this.#quotaBytes);
     // Reading may work where writing does not. The first write reports that.
     await this.#commit(changes).catch(() => undefined);
+    this.#browser.learn(refusal);
+    // No read waits for the browser's estimate.
+    this.#estimating = within(ESTIMATE_MS, this.#browser.estimate(this.index.bytes));
+  }
+
+  /** Call it before `write`. Other tabs and the site itself write too, so now and then it counts what they have left. */
+  async recount(): Promise<void> {
+    if (this.#writtenBytes > this.allowedBytes * RECOUNT_SHARE || Date.now() - this.#countedAt > RECOUNT_MS)
+      await this.refresh();
+    await this.#estimating;
   }
 
   /**
-   * Writes the batch, and the last use of the `used` records, in one transaction.
+   * Writes the batch, and the last use of the `used` records, in one transaction. It leaves out a record that exceeds the quota.
    * @throws DOMException when storage is forbidden or full.
    */
   async write(batch: Batch, used: readonly string[]): Promise<void> {
-    const { index } = this;
+    try {
+      await this.#write(batch, used);
+    } catch (error) {
+      await this.recount();
+      if (isQuotaError(error)) {
+        await this.#makeRoom(bytesOf(batch));
+        if (bytesOf(batch) > this.allowedBytes) throw error;
+      }
+      await this.#write(batch, used);
+    }
+  }
+
+  async #write(batch: Batch, used: readonly string[]): Promise<void> {
+    const { index, allowedBytes } = this;
     const changes = new Map<IDBValidKey, unknown>();
     this.#writtenBytes += bytesOf(batch);
     for (const [key, { bytes, isOversized }] of batch) {
-      changes.set(key, bytes);
-      if (bytes) index.use(key, bytes.byteLength, isOversized);
-      else index.delete(key);
+      if (!bytes) index.delete(key);
+      else if (bytes.byteLength <= allowedBytes) index.use(key, bytes.byteLength, isOversized);
+      else continue;
+      changes.set(key, bytes).set(indexKey(key), index.get(key));
     }
-    for (const key of [...batch.keys(), ...used]) changes.set(indexKey(key), index.get(key));
-    this.#evict(changes, index.bytes - this.allowedBytes);
+    for (const key of used) if (index.get(key)) changes.set(indexKey(key), index.get(key));
+    this.#evict(changes, index.bytes - allowedBytes);
     try {
-      await this.#commit(changes).catch(async (error: unknown) => {
-        if (isQuotaError(error)) await this.#makeRoom(batch);
-        await this.#commit(changes);
-      });
+      await this.#commit(changes);
     } catch (error) {
       for (const key of batch.keys()) index.delete(key);
-      this.#writtenBytes = Number.POSITIVE_INFINITY;
+      this.#countedAt = 0;
       throw error;
     }
   }
@@ -102,22 +129,24 @@ export class RecordStore {
     if (changes.size > 0) await commit(this.database, changes);
   }
 
-  /** The browser's quota is smaller than ours, and it may free deleted bytes late: so more than needed is deleted. */
-  #makeRoom(batch: Batch): Promise<void> {
+  /** Gives the site its half back, and tells later pages. A full disk may refuse all but a transaction that only deletes. */
+  async #makeRoom(batchBytes: number): Promise<void> {
+    const neededBytes = this.index.bytes + batchBytes;
     const evicted = new Map<IDBValidKey, unknown>();
-    this.#evict(evicted, Math.max(2 * bytesOf(batch), this.index.bytes / 8), batch);
-    return this.#commit(evicted);
+    this.#browser.refused(neededBytes);
+    this.#evict(evicted, neededBytes - this.allowedBytes);
+    await this.#commit(evicted);
+    await this.#commit(new Map([[REFUSAL, this.#browser.refusal]]));
   }
 
-  #evict(changes: Map<IDBValidKey, unknown>, bytesToFree: number, except?: Batch): void {
+  #evict(changes: Map<IDBValidKey, unknown>, bytesToFree: number): void {
     if (bytesToFree <= 0) return;
-    const { index } = this;
+    const { index, allowedBytes } = this;
     const { bytes: heldBytes, oversizedBytes } = index;
-    const excessBytes = Math.min(bytesToFree, oversizedBytes - this.allowedBytes * OVERSIZED_SHARE);
-    const beginning = this.beginnings.within(this.allowedBytes * BEGINNING_SHARE, index);
-    const mayEvict = (key: string) => !except?.has(key) && !beginning.has(key);
-    const oversized = index.evict(excessBytes, (key, entry) => entry.isOversized === true && mayEvict(key));
-    const others = index.evict(bytesToFree - (heldBytes - index.bytes), mayEvict);
+    const excessBytes = Math.min(bytesToFree, oversizedBytes - allowedBytes * OVERSIZED_SHARE);
+    const beginning = this.beginnings.within(allowedBytes * BEGINNING_SHARE, index);
+    const oversized = index.evict(excessBytes, (_, entry) => entry.isOversized === true);
+    const others = index.evict(bytesToFree - (heldBytes - index.bytes), (key) => !beginning.has(key));
     for (const key of others) this.#listener.onEvicted?.(key);
     for (const key of [...oversized, ...others]) changes.set(key, undefined).set(indexKey(key), undefined);
   }
@@ -127,14 +156,4 @@ export function bytesOf(batch: Batch): number {
   let sum = 0;
   for (const { bytes } of batch.values()) sum += bytes?.byteLength ?? 0;
   return sum;
-}
-
-/** The browser's quota is shared with the site's own data. `ownBytes` of its usage are ours, and we take half of what the rest leaves. */
-async function allowedBytes(quotaBytes: number, ownBytes: number): Promise<number> {
-  try {
-    const { quota = Number.POSITIVE_INFINITY, usage = 0 } = await navigator.storage.estimate();
-    return Math.min(quotaBytes, (quota - usage + ownBytes) / 2);
-  } catch {
-    return quotaBytes;
-  }
 }

@@ -21,13 +21,13 @@ export class RecordWriter {
     const records = this.#records;
     return this.#serially(async () => {
       this.#signal.throwIfAborted();
-      if (records.needsRecount) await records.refresh();
-      await records.estimated;
+      await records.recount();
       this.#signal.throwIfAborted();
       records.beginnings.add(key, title);
       const isStored = records.index.get(key);
-      records.index.use(key, bytes.byteLength);
+      if (isStored) records.index.use(key, bytes.byteLength);
       await records.write(new Map(isStored ? [] : [[key, { bytes }]]), [key]);
+      if (!records.index.get(key)) throw new DOMException("The store has no room.", "QuotaExceededError");
     });
   }
 }
