@@ -227,6 +227,18 @@ test("once a peer wants or prefetches a segment that the store has evicted, no e
   }
 });
 
+test("a peer that lacks one listed piece of a VOD segment no longer counts for the others", () => {
+  const { one, other, first, second, talk } = viewers();
+  one.adopts(first, SEGMENT);
+  other.learns(second, SEGMENT);
+  talk();
+  other.requests(second, SEGMENT, true);
+  const [request] = sent(other.receives(one.id, { type: "unchoke", handle: 0, request: 0 }), "request");
+  assert.ok(request);
+  other.receives(one.id, { type: "reject", handle: 0, request: request.request, reason: "not-had" });
+  assert.equal(other.copies(second, SEGMENT), 0);
+});
+
 test("hundreds of title changes in a burst stay within the peer's rate limit, and the last title is shared", () => {
   const { one, other, first, second, talk } = viewers();
   let title = first;

@@ -4,6 +4,7 @@ import type { ChunkFrame } from "../../protocol/frames/chunk.ts";
 import { FILE_LIST } from "../../protocol/frames/files.ts";
 import type { RejectFrame } from "../../protocol/frames/reject.ts";
 import type { Payload } from "../../protocol/payload.ts";
+import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { Input, OriginFailure, OriginFetchId, PageWant, PieceSource, WantId } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { cancelRequests, type EngineState, type OpenContent, planOriginNow, report } from "../state.ts";
@@ -164,9 +165,18 @@ export function onReject(state: EngineState, peer: Peer, frame: RejectFrame): vo
   // If we had cancelled the request, the chunk may have been requested again: then only the new request counts.
   if (isInFlight && chunk !== undefined) transfer?.pieces.refused(piece, chunk, peer.id);
   if (frame.reason === "busy") peer.pipeline.busy(state.now);
-  if (frame.reason === "not-had" && peer.remote(content)?.have.delete(piece))
-    transfer?.availability.change(piece, -1);
+  if (frame.reason === "not-had" && transfer) {
+    const { first, count } = evictedWith(transfer, piece);
+    for (let one = first; one < first + count; one++)
+      if (peer.remote(content)?.have.delete(one)) transfer.availability.change(one, -1);
+  }
   state.replan = true;
+}
+
+/** A store evicts a VOD segment as a whole. Otherwise each of its pieces would be rejected in turn, and cost an origin request. */
+function evictedWith({ geometry }: ContentTransfer, piece: number): PieceRun {
+  const isSegment = geometry.isPrivate && !geometry.isBroadcast && geometry.has(piece);
+  return isSegment ? geometry.piecesOf(geometry.resourceOf(piece)) : { first: piece, count: 1 };
 }
 
 export function onChoke(state: EngineState, peer: Peer): void {
