@@ -149,7 +149,10 @@ test("a viewer of the played title learns of no watched one, even while that is 
   hasWatched(seeder, contentNo(104));
   talk();
   assert.deepEqual(offered(), [NEW, SCRIPT]);
-  assert.deepEqual(new Set(sent(seeder.effects, "proofs").map(({ proofs }) => proofs.length)), new Set([3]));
+  assert.deepEqual(
+    sent(seeder.effects, "proofs").map(({ proofs }) => proofs.length),
+    [3],
+  );
 });
 
 test("a peer is admitted to each further title whose swarm it proves", () => {

@@ -162,12 +162,15 @@ function sendChanges(state: EngineState, peer: Peer): number {
   if (restarts) restartList(state, { peer, bridge });
   if (bridge.areProofsDue) {
     const ids = provableIds(state, peer).slice(0, MAX_CONTENT_PROOFS);
-    send(state, peer.id, {
-      type: "proofs",
-      handle: 0,
-      request: 0,
-      proofs: ids.map((id) => bridge.prove(id)),
-    });
+    // Unchanged ones would tell the peer of contents that it is not admitted to.
+    if (ids.join() !== bridge.provedIds)
+      send(state, peer.id, {
+        type: "proofs",
+        handle: 0,
+        request: 0,
+        proofs: ids.map((id) => bridge.prove(id)),
+      });
+    bridge.provedIds = ids.join();
   }
   bridge.areProofsDue = false;
   bridge.isRestartDue = false;

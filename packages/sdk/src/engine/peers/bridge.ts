@@ -18,6 +18,8 @@ export class Bridge {
   /** Our proofs have changed, or our list needs a restart, and the peer was not told yet. */
   areProofsDue = false;
   isRestartDue = false;
+  /** What our last proofs were of. */
+  provedIds: string | undefined;
   readonly #outgoing: ProofScope;
   readonly #incoming: ProofScope;
   readonly #changes: TokenBucket;
