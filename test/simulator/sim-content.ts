@@ -68,12 +68,17 @@ export function simSegment(path: string, sizeBytes: number): Resource {
   return { ...resourceOf(path, { sizeBytes, pieceBytes: pieceBytesFor(sizeBytes) }), root };
 }
 
+/** By Merkle root. Each chunk needs one. */
+const FILE_IDS = new WeakMap<Uint8Array, ContentId>();
+
 /** Which bytes a piece stands for. Private contents have them in common by file. */
 export function bytesOf({ content, geometry }: SimContent, piece: number): Pick<Token, "content" | "piece"> {
   if (!geometry.isPrivate) return { content, piece };
   const resource = geometry.resourceOf(piece);
-  const root = parseContentId(toHex(geometry.resource(resource).root));
-  return { content: root, piece: piece - geometry.piecesOf(resource).first };
+  const { root } = geometry.resource(resource);
+  const id = FILE_IDS.get(root) ?? parseContentId(toHex(root));
+  FILE_IDS.set(root, id);
+  return { content: id, piece: piece - geometry.piecesOf(resource).first };
 }
 
 export function contentNo(number: number): ContentId {

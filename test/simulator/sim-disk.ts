@@ -34,7 +34,7 @@ export class SimDisk {
   readonly #input: (input: Input) => void;
   readonly #contents = new Map<ContentId, Held>();
   /** Called when a stored piece is read for a peer. */
-  onRead: ((piece: number) => void) | undefined;
+  onRead: ((content: ContentId, piece: number) => void) | undefined;
 
   constructor(parts: {
     queue: EventQueue;
@@ -72,7 +72,13 @@ export class SimDisk {
     return this.#held(content).verified.has(piece);
   }
 
-  /** An eviction that the engine does not know of. */
+  /** A piece that an earlier page has stored. */
+  keep(content: ContentId, piece: number): void {
+    this.found(content, piece);
+    this.stored(content).add(piece);
+  }
+
+  /** An eviction. The engine is not told. */
   lose(content: ContentId, piece: number): void {
     this.stored(content).delete(piece);
   }
@@ -108,7 +114,7 @@ export class SimDisk {
   read({ read, content, piece, offset, length }: Of<"read">): void {
     this.#queue.after(this.#options.readMs, () => {
       if (!this.stored(content).has(piece)) return this.#input({ type: "read", read, data: undefined });
-      this.onRead?.(piece);
+      this.onRead?.(content, piece);
       const good = this.#corruptShare === 0 || this.#random.next() >= this.#corruptShare;
       const data: Token = { byteLength: length, ...bytesOf(this.content(content), piece), offset, good };
       this.#input({ type: "read", read, data });

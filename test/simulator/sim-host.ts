@@ -233,8 +233,15 @@ export class SimHost extends HostMetrics {
         return this.connections.send(effect.peer, effect.frame);
       case "verify":
         return this.disk.verify(effect);
-      case "find-stored":
-        return this.input({ ...effect, type: "stored", pieces: [] });
+      case "find-stored": {
+        const { content, run } = effect;
+        const all = Array.from({ length: run.count }, (_, at) => run.first + at);
+        return this.input({
+          ...effect,
+          type: "stored",
+          pieces: all.filter((one) => this.stored(content).has(one)),
+        });
+      }
       case "store":
         return this.disk.store(effect);
       case "read":

@@ -62,8 +62,8 @@ export class SimTracker {
     this.#queue = parts.queue;
     this.options = parts.options;
     const limits = {
-      maxRooms: 1000,
-      maxRoomsPerAddress: 1000,
+      maxRooms: 10_000,
+      maxRoomsPerAddress: 10_000,
       maxMembersPerRoom: 10_000,
       maxRoomsPerPeer: 100,
       maxPeersPerReply: 50,

@@ -20,6 +20,10 @@ export interface EventSettings {
   readonly segmentSeconds?: number | undefined;
   /** The length of the titles of `catalogue`. */
   readonly titleMinutes?: number | undefined;
+  /** Its options `seedWatched` and `quotaBytes`, and the share of its viewers who have been there before. */
+  readonly watched?: "on" | "off" | undefined;
+  readonly quotaMib?: number | undefined;
+  readonly returningPercent?: number | undefined;
   /** Whether the Wi-Fi of `evening` fades. */
   readonly fades?: "on" | "off" | undefined;
 }

@@ -75,6 +75,10 @@ export function stayingVisits(random: Random, viewers: readonly Viewer[], joinMs
 const VIEWING = { medianMs: 4 * minute, sigma: 1.8 };
 const VANISHING = 1 / 5;
 
+export function drawViewingMs(random: Random, programmeMs: number): number {
+  return Math.min(programmeMs, logNormal(random, VIEWING.medianMs, VIEWING.sigma));
+}
+
 /**
  * A steady audience of a programme. Those who are watching when the simulation begins connect within `joinMs`; long
  * viewings are overrepresented among them, as in any snapshot. Each who leaves is replaced by a newcomer.
@@ -90,7 +94,7 @@ export function changingVisits(
   },
 ): Visit[] {
   const { programmeMs } = audience;
-  const viewingMs = () => Math.min(programmeMs, logNormal(random, VIEWING.medianMs, VIEWING.sigma));
+  const viewingMs = () => drawViewingMs(random, programmeMs);
   const visits: Visit[] = [];
   for (let seat = 0; seat < audience.viewers; seat++) {
     let totalMs = viewingMs();

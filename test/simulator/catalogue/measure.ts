@@ -1,9 +1,11 @@
-import { Recording } from "../video/playlist.ts";
+import { second } from "#sdk/base/time.ts";
+import type { Page } from "./page.ts";
+import { CatalogueShow } from "./show.ts";
+import type { Title } from "./title.ts";
 import type { TitleCause } from "./title-bytes.ts";
-import { TitleShow } from "./title-show.ts";
-import type { TitlePlan } from "./world.ts";
+import type { CataloguePlan } from "./world.ts";
 
-/** Sums over viewers. Each cause has its origin bytes. */
+/** Sums over viewers. Each cause has its origin bytes. `top`: of the most popular title. */
 export type Totals = Record<
   | TitleCause
   | "originBytes"
@@ -11,57 +13,75 @@ export type Totals = Record<
   | "loadedBytes"
   | "loadedSegments"
   | "boundBytes"
+  | "topOriginBytes"
+  | "topLoadedBytes"
   | "loadedMs"
   | "stalledMs"
   | "steps",
   number
 >;
 
-export interface TitleResult {
+export interface CatalogueResult {
+  readonly all: Totals;
   /** What happened in each half of the span. They agree in a steady state. */
   readonly halves: readonly [Totals, Totals];
   /** From joining to the first frame, for each viewer who began in the simulation. */
   readonly startsMs: readonly number[];
+  /** In bytes per second, of each viewer who may upload and was there for the whole span. */
+  readonly uploads: readonly number[];
+  /** The pages that are open at the end. */
+  readonly pages: readonly Page[];
 }
 
-/** Runs the titles one after the other. `onTitle` is told how many are done. */
-export function measureTitles(
-  plans: readonly TitlePlan[],
-  onTitle: (done: number) => void = () => {},
-): TitleResult[] {
-  let recording: Recording | undefined;
-  return plans.map((plan, at) => {
-    recording ??= new Recording(plan.ladder, plan.segments);
-    const show = new TitleShow(plan, recording);
-    const { fromMs, untilMs } = plan.span;
-    const [start, middle, end] = [fromMs, (fromMs + untilMs) / 2, untilMs].map((ms) => {
-      show.world.run(ms);
-      return totalsOf(show);
-    }) as [Totals, Totals, Totals];
-    onTitle(at + 1);
-    return {
-      halves: [combined(middle, start, -1), combined(end, middle, -1)],
-      startsMs: show.players.flatMap(({ startMs }) => startMs ?? []),
-    };
-  });
-}
-
-export function sumOf(totals: readonly Totals[]): Totals {
-  return totals.reduce((sum, one) => combined(sum, one, 1));
+/** `onProgress` is told the share of the time that is done. */
+export function measureCatalogue(
+  plan: CataloguePlan,
+  onProgress: (share: number) => void = () => {},
+): CatalogueResult {
+  const show = new CatalogueShow(plan);
+  const { world } = show;
+  const { fromMs, untilMs } = plan.span;
+  const totalsAt = (ms: number): Totals => {
+    while (world.queue.now < ms) {
+      world.run(Math.min(ms, world.queue.now + second));
+      onProgress(world.queue.now / untilMs);
+    }
+    return totalsOf(show, plan.titles[0] as Title);
+  };
+  const start = totalsAt(fromMs);
+  const uploaded = show.pages
+    .filter(({ visit }) => visit.viewer.shares && visit.leavesAt > untilMs)
+    .map(({ player: { host } }) => ({ host, before: host.uploadedBytes }));
+  const middle = totalsAt((fromMs + untilMs) / 2);
+  const end = totalsAt(untilMs);
+  return {
+    all: difference(end, start),
+    halves: [difference(middle, start), difference(end, middle)],
+    startsMs: show.pages.flatMap(({ player }) => player.startMs ?? []),
+    uploads: uploaded.map(
+      ({ host, before }) => ((host.uploadedBytes - before) * second) / (untilMs - fromMs),
+    ),
+    pages: show.pages.filter(({ player }) => !player.host.hasLeft),
+  };
 }
 
 export function offloadOf({ originBytes, loadedBytes }: Totals): number {
   return 1 - originBytes / loadedBytes;
 }
 
-function totalsOf({ world, players, bytes }: TitleShow): Totals {
-  const sum = (name: "loadedBytes" | "loadedSegments" | "loadedMs" | "stalledMs"): number =>
-    players.reduce((total, { totals }) => total + totals[name], 0);
+function totalsOf({ world, pages, bytes }: CatalogueShow, top: Title): Totals {
+  const sum = (name: "loadedBytes" | "loadedSegments" | "loadedMs" | "stalledMs", some = pages): number =>
+    some.reduce((total, { player }) => total + player.totals[name], 0);
   return {
     ...bytes.byCause,
     originBytes: world.origin.bytes,
     originRequests: world.origin.requests,
     boundBytes: bytes.boundBytes,
+    topOriginBytes: bytes.byTitle.get(top) ?? 0,
+    topLoadedBytes: sum(
+      "loadedBytes",
+      pages.filter(({ visit }) => visit.title === top),
+    ),
     loadedBytes: sum("loadedBytes"),
     loadedSegments: sum("loadedSegments"),
     loadedMs: sum("loadedMs"),
@@ -70,8 +90,8 @@ function totalsOf({ world, players, bytes }: TitleShow): Totals {
   };
 }
 
-function combined(one: Totals, other: Totals, sign: 1 | -1): Totals {
-  const result = { ...one };
-  for (const name of Object.keys(one) as (keyof Totals)[]) result[name] += sign * other[name];
+function difference(later: Totals, earlier: Totals): Totals {
+  const result = { ...later };
+  for (const name of Object.keys(later) as (keyof Totals)[]) result[name] -= earlier[name];
   return result;
 }

@@ -5,13 +5,15 @@ import { UplinkLoads } from "../audience/uplink-loads.ts";
 import { canConnect } from "../nat.ts";
 import type { SimHost } from "../sim-host.ts";
 import type { SimPlayer } from "../video/player.ts";
-import type { Recording, SegmentName } from "../video/playlist.ts";
+import type { SegmentName } from "../video/playlist.ts";
 import type { World } from "../world.ts";
-import type { SegmentStore } from "./segment-store.ts";
+import type { Past } from "./past.ts";
+import type { Title } from "./title.ts";
+import type { TitleVisit } from "./world.ts";
 
 /** Why no peer could have sent a segment. The first cause that applies counts. */
 export const UNAVOIDABLE = {
-  alone: "nobody else watches the title",
+  alone: "nobody else has played the title",
   notPlayed: "no other viewer has got that far",
   otherRendition: "others have played it only in other renditions",
   unreachable: "those who have played it do not upload, or cannot be reached",
@@ -19,7 +21,7 @@ export const UNAVOIDABLE = {
 
 /** Why the origin sent bytes of a segment that a reachable, uploading viewer has played. */
 export const AVOIDABLE = {
-  notKept: "those viewers have evicted it, or never stored it",
+  notKept: "those viewers have evicted it, or do not offer its title",
   firstSegments: "a viewer's first segments, before its engine runs",
   notConnected: "no connected peer has it",
   noHashes: CAUSES.noHashes,
@@ -32,71 +34,89 @@ export type TitleCause = keyof typeof TITLE_CAUSES;
 
 interface ViewerParts {
   readonly host: SimHost;
-  readonly shares: boolean;
-  readonly store: SegmentStore;
-  /** What it has loaded before the simulation began. */
-  readonly past: readonly SegmentName[];
+  readonly visit: TitleVisit;
+  readonly past: Past;
   readonly player: () => SimPlayer;
 }
 
-interface Viewer extends ViewerParts {
+/** A viewer who plays a title, or has played it on an earlier page. */
+interface Holder extends ViewerParts {
   readonly played: Set<Resource>;
   /** The last segment that it has requested. */
   index: number;
-  /** Who was there at each of its last requests. */
-  readonly company: Viewer[][];
+  readonly offersTitle: boolean;
   request?: {
     readonly file: Resource;
     /** The reachable, uploading viewers who have played it, or why there are none. */
-    readonly holders: readonly Viewer[] | keyof typeof UNAVOIDABLE;
+    readonly holders: readonly Holder[] | keyof typeof UNAVOIDABLE;
   };
 }
 
-/** Counts the bytes of a title that peers could have sent, and attributes each byte that leaves the origin. It only observes. */
+interface Viewer extends Holder {
+  /** Who was there at each of its last requests. */
+  readonly company: Holder[][];
+}
+
+/** Counts the bytes of each title that peers could have sent, and attributes each byte that leaves the origin. It only observes. */
 export class TitleBytes {
   readonly byCause = Object.fromEntries(Object.keys(TITLE_CAUSES).map((cause) => [cause, 0])) as Record<
     TitleCause,
     number
   >;
+  readonly byTitle = new Map<Title, number>();
   /**
    * Of the loaded segments that a reachable, uploading viewer had requested before, in the same rendition. That viewer was online
    * at the request, or while the segment could be prefetched. Bandwidth, storage and deadlines play no part.
    */
   boundBytes = 0;
   readonly #world: World;
-  readonly #recording: Recording;
   readonly #uplinks: UplinkLoads;
   readonly #viewers = new Map<SimHost, Viewer>();
+  readonly #holders = new Map<Title, Holder[]>();
 
-  constructor(world: World, recording: Recording) {
+  constructor(world: World) {
     this.#world = world;
-    this.#recording = recording;
     this.#uplinks = new UplinkLoads(world);
     world.origin.onSent = (host, _, bytes) => {
-      this.byCause[this.#causeOf(this.#viewers.get(host) as Viewer)] += bytes;
+      const viewer = this.#viewers.get(host) as Viewer;
+      const { title } = viewer.visit;
+      this.byCause[this.#causeOf(viewer)] += bytes;
+      this.byTitle.set(title, (this.byTitle.get(title) ?? 0) + bytes);
     };
   }
 
   /** Returns what the viewer's player has to call. */
   add(parts: ViewerParts): Record<"requested" | "loaded", (segment: SegmentName) => void> {
-    const played = new Set(parts.past.map((segment) => this.#recording.fileOf(segment)));
-    const viewer: Viewer = { ...parts, played, index: parts.past.length - 1, company: [] };
-    this.#viewers.set(parts.host, viewer);
+    const { host, visit, past } = parts;
+    const holderOf = (title: Title, loaded: readonly SegmentName[]): Holder => ({
+      ...parts,
+      played: new Set(loaded.map((segment) => title.fileOf(segment))),
+      index: loaded.length - 1,
+      offersTitle: title === visit.title || past.watched.some((one) => one.title === title),
+    });
+    const viewer: Viewer = { ...holderOf(visit.title, past.loaded), company: [] };
+    this.#viewers.set(host, viewer);
+    this.#addHolder(visit.title, viewer);
+    for (const { title, loaded } of past.viewed) this.#addHolder(title, holderOf(title, loaded));
     return {
       requested: (segment) => this.#requested(viewer, segment),
       loaded: (segment) => {
-        if (Array.isArray(viewer.request?.holders))
-          this.boundBytes += this.#recording.fileOf(segment).sizeBytes;
+        if (Array.isArray(viewer.request?.holders)) this.boundBytes += visit.title.fileOf(segment).sizeBytes;
       },
     };
   }
 
+  #addHolder(title: Title, holder: Holder): void {
+    this.#holders.set(title, [...(this.#holders.get(title) ?? []), holder]);
+  }
+
   #requested(viewer: Viewer, segment: SegmentName): void {
-    const file = this.#recording.fileOf(segment);
+    const { title } = viewer.visit;
+    const file = title.fileOf(segment);
     // The player has abandoned that rendition.
     if (viewer.request && viewer.index === segment.index) viewer.played.delete(viewer.request.file);
     viewer.company.push(
-      [...this.#viewers.values()].filter((other) => other !== viewer && !other.host.hasLeft),
+      this.#holders.get(title)?.filter((other) => other !== viewer && !other.host.hasLeft) ?? [],
     );
     if (viewer.company.length > 1 + MAX_SEGMENTS) viewer.company.shift();
     viewer.request = { file, holders: this.#holdersOf(viewer, segment) };
@@ -104,22 +124,26 @@ export class TitleBytes {
     viewer.index = segment.index;
   }
 
-  #holdersOf({ host, company }: Viewer, segment: SegmentName): Viewer[] | keyof typeof UNAVOIDABLE {
+  #holdersOf({ host, visit, company }: Viewer, segment: SegmentName): Holder[] | keyof typeof UNAVOIDABLE {
     const others = [...new Set(company.flat())];
     if (others.length === 0) return "alone";
     if (others.every(({ index }) => index < segment.index)) return "notPlayed";
-    const file = this.#recording.fileOf(segment);
+    const file = visit.title.fileOf(segment);
     const alike = others.filter(({ played }) => played.has(file));
     if (alike.length === 0) return "otherRendition";
     const { pairFailures } = this.#world.options;
-    const holders = alike.filter((other) => other.shares && canConnect(host, other.host, pairFailures));
+    const holders = alike.filter(
+      (other) => other.visit.viewer.shares && canConnect(host, other.host, pairFailures),
+    );
     return holders.length > 0 ? holders : "unreachable";
   }
 
   #causeOf({ host, request, player }: Viewer): TitleCause {
     const { file, holders } = request as NonNullable<Viewer["request"]>;
     if (typeof holders === "string") return holders;
-    const keeping = holders.filter((other) => other.store.has(file) || other.request?.file === file);
+    const keeping = holders.filter(
+      (other) => (other.offersTitle && other.past.store.has(file)) || other.request?.file === file,
+    );
     if (keeping.length === 0) return "notKept";
     if (player().isJoining) return "firstSegments";
     const sources = keeping.filter(

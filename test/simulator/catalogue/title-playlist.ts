@@ -1,16 +1,17 @@
 import type { ContentId } from "#sdk/base/ids.ts";
 import { second } from "#sdk/base/time.ts";
-import { Geometry } from "#sdk/content/geometry.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { NAMED_SEGMENTS } from "#sdk/content/segment-query.ts";
 import { ListedPredictor } from "#sdk/video/hashes/listed-predictor.ts";
 import { HashesWait, type PlaybackGet } from "#sdk/video/hashes/wait.ts";
-import { contentNo, type SimContent } from "../sim-content.ts";
 import type { SimHost } from "../sim-host.ts";
-import type { Ladder, Playlist, Recording, SegmentName } from "../video/playlist.ts";
-import { HASHING_MS, TITLE_SWARM } from "../video/service-playlist.ts";
+import type { Ladder, Playlist, SegmentName } from "../video/playlist.ts";
+import { HASHING_MS } from "../video/service-playlist.ts";
 import type { World } from "../world.ts";
+import type { PageContent } from "./page-content.ts";
+import { BUFFER } from "./past.ts";
 import type { SegmentStore } from "./segment-store.ts";
+import type { Title } from "./title.ts";
 
 /** As in `video/hashes/service-stream.ts`. */
 const MIN_AHEAD = 2;
@@ -20,11 +21,11 @@ const ANNOUNCE_MS = second / 2;
 interface TitlePlaylistParts {
   readonly world: World;
   readonly host: SimHost;
-  readonly recording: Recording;
+  readonly title: Title;
+  readonly content: PageContent;
   readonly store: SegmentStore;
-  readonly first: number;
-  /** The player's least buffer target, which sets the buffer floor. */
-  readonly targetMs: number;
+  /** Before the simulation began. */
+  readonly loaded: readonly SegmentName[];
 }
 
 /**
@@ -33,16 +34,15 @@ interface TitlePlaylistParts {
  */
 export class TitlePlaylist implements Playlist {
   readonly ladder: Ladder;
-  readonly content: SimContent;
+  readonly content: PageContent;
   readonly first: number;
   readonly end: number;
-  readonly swarms: ContentId[] = [contentNo(TITLE_SWARM)];
+  readonly swarms: ContentId[];
   readonly predictor: ListedPredictor;
   readonly stored: number[] = [];
   readonly #parts: TitlePlaylistParts;
-  readonly #resources = new Map<Resource, number>();
-  /** By resource. */
-  readonly #files: Resource[] = [];
+  /** Before the engine ran. */
+  readonly #loaded: Resource[];
   readonly #listed = new Set<Resource>();
   #hasCompany = false;
   #announcedAt = 0;
@@ -51,35 +51,41 @@ export class TitlePlaylist implements Playlist {
   #onNews: (() => void) | undefined;
 
   constructor(parts: TitlePlaylistParts) {
-    const { host, recording } = parts;
+    const { title, content, loaded } = parts;
     this.#parts = parts;
-    this.ladder = recording.ladder;
-    this.first = parts.first;
-    this.end = recording.segments;
-    this.content = { content: contentNo(2 + host.index), geometry: Geometry.growing() };
-    this.predictor = new ListedPredictor(this.content.geometry);
-    host.onEvent = (event) => {
-      if (event.type !== "company") return;
-      this.#hasCompany = event.hasCompany;
+    this.ladder = title.recording.ladder;
+    this.first = loaded.length;
+    this.end = title.recording.segments;
+    this.content = content;
+    this.swarms = [title.swarm];
+    this.predictor = new ListedPredictor(content.geometry);
+    this.#loaded = loaded.map((segment) => title.fileOf(segment));
+    content.onCompany = (hasCompany) => {
+      this.#hasCompany = hasCompany;
       this.#onNews?.();
     };
   }
 
   /** Hands the store's segments to the engine, which `start` starts. */
   open(start: () => void): void {
-    const { world, host, store } = this.#parts;
-    store.open();
-    for (const file of store.offered) this.stored.push(...this.#piecesOf(this.#add(file)));
+    const { world, store, content } = this.#parts;
+    for (const file of this.#loaded.filter((one) => store.has(one))) {
+      content.add(file);
+      this.stored.push(...content.piecesOf(file));
+    }
     this.#announcedAt = world.queue.now;
     this.#isRunning = true;
     start();
-    store.onEvicted = (file) => {
-      for (const piece of this.#piecesOf(this.#resources.get(file)))
-        host.disk.lose(this.content.content, piece);
-    };
-    for (const file of store.offered) if (!store.has(file)) store.onEvicted(file);
-    host.disk.onRead = (piece) =>
-      store.touch(this.#files[this.content.geometry.resourceOf(piece)] as Resource);
+  }
+
+  /** Joins a rendition's swarm. */
+  meet(rendition: number): void {
+    const { world, host, title } = this.#parts;
+    const swarm = title.trackSwarm(rendition);
+    if (this.swarms.includes(swarm)) return;
+    this.swarms.push(swarm);
+    this.#announcedAt = world.queue.now;
+    if (this.#isRunning) host.input({ type: "meet", content: this.content.content, swarms: this.swarms });
   }
 
   whenPublished(_: number, then: () => void): void {
@@ -88,10 +94,10 @@ export class TitlePlaylist implements Playlist {
 
   lookUp(segment: SegmentName, dueInMs: number, then: (resource: number | undefined) => void): void {
     const { queue } = this.#parts.world;
-    const file = this.#parts.recording.fileOf(segment);
+    const file = this.#parts.title.fileOf(segment);
     // Players switch away from the rendition that they start with.
-    if (dueInMs > 0) this.#meet(contentNo(TITLE_SWARM + 1 + segment.rendition));
-    const playback = { dueInMs, durationMs: this.ladder.segmentMs, targetMs: this.#parts.targetMs };
+    if (dueInMs > 0) this.meet(segment.rendition);
+    const playback = { dueInMs, durationMs: this.ladder.segmentMs, targetMs: BUFFER.maxBufferMs };
     const { leftMs } = new HashesWait({ playback } as PlaybackGet, () => queue.now);
     let isRequested = false;
     const finish = (): void => {
@@ -115,23 +121,24 @@ export class TitlePlaylist implements Playlist {
 
   /** The player has a segment, from wherever. */
   loaded(segment: SegmentName): void {
-    const { host, store, recording } = this.#parts;
-    const file = recording.fileOf(segment);
+    const { host, store, title } = this.#parts;
+    const file = title.fileOf(segment);
     store.add(file);
-    if (!this.#isRunning) return;
-    for (const piece of this.#piecesOf(this.#add(file)))
+    if (this.#isRunning) this.#add(file);
+    else this.#loaded.push(file);
+    for (const piece of this.content.piecesOf(file))
       if (!host.stored(this.content.content).has(piece)) host.finds(this.content, piece);
   }
 
   #runsShort({ rendition, index }: SegmentName): boolean {
     const ahead = { rendition, index: Math.min(index + MIN_AHEAD, this.end - 1) };
-    return !this.#listed.has(this.#parts.recording.fileOf(ahead));
+    return !this.#listed.has(this.#parts.title.fileOf(ahead));
   }
 
   #request({ rendition, index }: SegmentName): void {
-    const { world, host, recording } = this.#parts;
+    const { world, host, title } = this.#parts;
     const files = Array.from({ length: Math.min(NAMED_SEGMENTS, this.end - index) }, (_, at) =>
-      recording.fileOf({ rendition, index: index + at }),
+      title.fileOf({ rendition, index: index + at }),
     );
     world.queue.after(world.origin.roundTripMs(host) + HASHING_MS, () => {
       for (const file of files) this.#listed.add(file);
@@ -141,29 +148,10 @@ export class TitlePlaylist implements Playlist {
     });
   }
 
-  #meet(swarm: ContentId): void {
-    if (this.swarms.includes(swarm)) return;
-    this.swarms.push(swarm);
-    this.#announcedAt = this.#parts.world.queue.now;
-    this.#parts.host.input({ type: "meet", content: this.content.content, swarms: this.swarms });
-  }
-
   #add(file: Resource): number {
-    const { geometry } = this.content;
-    const known = this.#resources.get(file);
-    if (known !== undefined && geometry.hasResource(known)) return known;
-    const resource = geometry.add(file);
-    this.#resources.set(file, resource);
-    this.#files[resource] = file;
-    if (this.#isRunning) this.#parts.host.grew(this.content);
+    const isNew = !this.content.has(file);
+    const resource = this.content.add(file);
+    if (isNew) this.#parts.host.grew(this.content);
     return resource;
-  }
-
-  /** None for a resource that the engine has forgotten. */
-  #piecesOf(resource = -1): number[] {
-    const { geometry } = this.content;
-    if (!geometry.hasResource(resource)) return [];
-    const { first, count } = geometry.piecesOf(resource);
-    return Array.from({ length: count }, (_, at) => first + at);
   }
 }

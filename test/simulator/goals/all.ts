@@ -1,5 +1,6 @@
 import { AUDIENCE_GOALS } from "./audiences.ts";
 import { CALIBRATION_GOALS } from "./calibration.ts";
+import { CATALOGUE_GOALS } from "./catalogue.ts";
 import { DOWNLOAD_GOALS } from "./downloads.ts";
 import { EVENT_GOALS } from "./events.ts";
 import type { GoalWorld } from "./goal-world.ts";
@@ -11,6 +12,7 @@ export const GOAL_WORLDS: readonly GoalWorld[] = [
   ...EVENT_GOALS,
   ...SPELL_GOALS,
   ...AUDIENCE_GOALS,
+  ...CATALOGUE_GOALS,
   ...DOWNLOAD_GOALS,
   ...OVERLAY_GOALS,
   ...CALIBRATION_GOALS,

@@ -1,7 +1,9 @@
 import { second } from "#sdk/base/time.ts";
-import { measureTitles, offloadOf, sumOf } from "../catalogue/measure.ts";
+import { measureCatalogue, offloadOf } from "../catalogue/measure.ts";
 import { TITLE_CAUSES, type TitleCause } from "../catalogue/title-bytes.ts";
-import { catalogueWorld, TITLES, type TitlePlan } from "../catalogue/world.ts";
+import { catalogueWorld, TITLES } from "../catalogue/world.ts";
+import { MBIT } from "../scenarios.ts";
+import { percentile } from "../tool/percentile.ts";
 import type { Metric, Scenario } from "../tool/scenario.ts";
 
 export const catalogue: Scenario = {
@@ -9,16 +11,12 @@ export const catalogue: Scenario = {
   about: `a VOD site in its steady state: ${TITLES} titles by Zipf's law, mixed homes, viewers who leave early`,
   peers: 1000,
   run({ seed, peers, settings, progress }) {
-    const plans = catalogueWorld({ seed, viewers: peers }, settings);
-    const visitsOf = (titles: number): number =>
-      plans.slice(0, titles).flatMap(({ visits }) => visits.filter(({ leavesAt }) => leavesAt > 0)).length;
-    const titles = measureTitles(plans, (done) =>
-      progress(visitsOf(done) / visitsOf(TITLES), `${TITLES} titles`),
+    const plan = catalogueWorld({ seed, viewers: peers }, settings);
+    const { all, halves, startsMs, uploads, pages } = measureCatalogue(plan, (share) =>
+      progress(share, `${TITLES} titles`),
     );
-    const all = sumOf(titles.flatMap(({ halves }) => halves));
-    const { span } = plans[0] as TitlePlan;
-    const spanMs = span.untilMs - span.fromMs;
-    const half = (at: 0 | 1) => sumOf(titles.map(({ halves }) => halves[at]));
+    const spanMs = plan.span.untilMs - plan.span.fromMs;
+    const engines = pages.filter(({ hasEngine }) => hasEngine);
     const metrics: Metric[] = [
       { name: "offload", value: offloadOf(all), meaning: "1 − origin egress ÷ bytes loaded by players" },
       {
@@ -37,7 +35,7 @@ export const catalogue: Scenario = {
         meaning: `from the origin: ${TITLE_CAUSES[cause]}`,
       })),
       ...(["FirstHalf", "SecondHalf"] as const).flatMap((name, at) => {
-        const totals = half(at as 0 | 1);
+        const totals = halves[at as 0 | 1];
         return [
           { name: `offload${name}`, value: offloadOf(totals), meaning: "in that half of the time" },
           { name: `bound${name}`, value: totals.boundBytes / totals.loadedBytes, meaning: "its bound" },
@@ -45,7 +43,7 @@ export const catalogue: Scenario = {
       }),
       {
         name: "offloadTopTitle",
-        value: offloadOf(sumOf(titles.slice(0, 1).flatMap(({ halves }) => halves))),
+        value: 1 - all.topOriginBytes / all.topLoadedBytes,
         meaning: "of the most popular title",
       },
       { name: "kbit", value: (8 * all.loadedBytes) / all.loadedMs, meaning: "mean bit rate" },
@@ -54,15 +52,31 @@ export const catalogue: Scenario = {
         value: all.stalledMs / (peers * spanMs),
         meaning: "time stalled ÷ time watched",
       },
+      { name: "firstFrameMs", value: percentile(startsMs, 0.5), meaning: "median" },
+      ...Object.entries({ Median: 0.5, P90: 0.9, Busiest: 1 }).map(([name, share]) => ({
+        name: `uploadMbit${name}`,
+        value: percentile(uploads, share) / MBIT,
+        meaning: "Mbit/s, of the viewers who may upload and stay for the measured time",
+      })),
+      {
+        name: "engineShare",
+        value: engines.length / pages.length,
+        meaning: "open pages that run the engine",
+      },
+      {
+        name: "engineForWatched",
+        value: engines.filter(({ hasMetPeer }) => !hasMetPeer).length / pages.length,
+        meaning: "open pages that run it only because a peer wanted a watched title",
+      },
     ];
     return {
       metrics,
       completed: "First frame shown",
-      completions: [{ name: "with peers", values: titles.flatMap(({ startsMs }) => startsMs) }],
+      completions: [{ name: "with peers", values: startsMs }],
       load: [
         {
           name: "with peers",
-          values: [half(0), half(1)].map((one) => (2 * second * one.originBytes) / spanMs),
+          values: halves.map((one) => (2 * second * one.originBytes) / spanMs),
         },
       ],
       loadEveryMs: spanMs / 2,

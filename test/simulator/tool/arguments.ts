@@ -41,6 +41,9 @@ export function readArguments(
         segment: { type: "string" },
         minutes: { type: "string" },
         fades: { type: "string" },
+        watched: { type: "string" },
+        quota: { type: "string" },
+        returning: { type: "string" },
         out: { type: "string" },
       },
     });
@@ -56,13 +59,17 @@ export function readArguments(
     if (pairs !== undefined && pairs > PAIRS_BY_NAT)
       return { problem: `--pairs must be at most ${100 * PAIRS_BY_NAT}: the NATs let no more connect.` };
     const without = values.without === undefined ? [] : rulesNamed(values.without).map((rule) => rule.name);
-    const amount = (option: "up" | "origin" | "seconds" | "segment" | "minutes") =>
+    const amount = (option: "up" | "origin" | "seconds" | "segment" | "minutes" | "quota") =>
       values[option] === undefined ? undefined : integer(option, values[option], 1);
     const settings = {
       homes: oneOf("homes", values.homes, ["city", "continent", "far", "mixed"]),
       hashes: oneOf("hashes", values.hashes, ["service", "manifest"]),
       scripts: oneOf("scripts", values.scripts, ["cdn", "origin"]),
       fades: oneOf("fades", values.fades, ["on", "off"]),
+      watched: oneOf("watched", values.watched, ["on", "off"]),
+      quotaMib: amount("quota"),
+      returningPercent:
+        values.returning === undefined ? undefined : integer("returning", values.returning, 0),
       upMbit: amount("up"),
       originMbit: amount("origin"),
       seconds: amount("seconds"),
