@@ -110,3 +110,49 @@ fullTest("the offer follows the site's policy, and returns on a new connection",
   await waitForStats(alice, ({ tracker }) => tracker === "up");
   assert.deepEqual(await scriptsOf(alice), ["rivulet", "waiting-reports", "watched"]);
 });
+
+fullTest("a viewer of another rendition starts no engine", async (t) => {
+  const { returningVisitor, visit, cdn } = await openSite(t);
+  const alice = await returningVisitor();
+  const bob = await visit();
+  for (const number of [0, 1, 2]) {
+    cdn.files.set(`/video/low-${number}.ts`, new Uint8Array(50_000).fill(number));
+    const playback = JSON.stringify({ dueInMs: 60_000, playlist: `${cdn.url}/video/index.m3u8` });
+    await bob.page.evaluate(
+      `Rivulet.current.fetch("${cdn.url}/video/low-${number}.ts", { playback: ${playback} }).then((one) => one.arrayBuffer()).then(() => 0)`,
+    );
+  }
+  // A segment waits for the responses to the page's announces, and a listed peer would have started its engine.
+  assert.deepEqual(
+    [await offeredSwarms(alice), await bob.page.evaluate("Rivulet.current.role")],
+    [1, undefined],
+  );
+  for (const viewer of [alice, bob]) assert.ok(!(await scriptsOf(viewer)).includes("viewer"));
+});
+
+for (const [what, options, why] of [
+  ["from the page's own origin", { isSameOrigin: true }, /its cookies/],
+  ["with private responses", { cacheControl: "private" }, /forbid storage/],
+] as const)
+  fullTest(`a title ${what} is neither stored nor listed, and the console says why`, async (t) => {
+    const { visit, play } = await openMappedStage(t, numberedSegments([100_000, 100_000]), options);
+    const alice = await visit("data-seed-watched");
+    await play(alice, [0, 1]);
+    await waitFor(() => complaints(alice).length > 0);
+    assert.match(complaints(alice).join(), why);
+    assert.deepEqual(
+      [await alice.page.evaluate("localStorage['rivulet: watched']"), await indexEntries(alice)],
+      [undefined, []],
+    );
+  });
+
+fullTest("a tab with the option does not lead one without it", async (t) => {
+  const { visit, play } = await openSite(t);
+  const leader = await visit("data-seed-watched");
+  await leader.page.evaluate("Rivulet.current.ready");
+  const other = await visit("", undefined, leader.context);
+  await other.page.evaluate("Rivulet.current.ready");
+  await play(other, ALL);
+  await waitFor(async () => (await indexEntries(other)).length === ALL.length);
+  assert.equal(await leader.page.evaluate("localStorage['rivulet: watched']"), undefined);
+});

@@ -40,8 +40,8 @@ export type Input =
       readonly type: "meet";
       readonly content: ContentId;
       readonly swarms: readonly ContentId[];
-      /** For a title that an earlier page stored, and that is only seeded. `playing`: its track and last stored position. */
-      readonly watched?: { readonly playing?: Playing | undefined } | undefined;
+      /** For a title that an earlier page stored, and that is only seeded. */
+      readonly watched?: WatchedTrack | undefined;
     }
   | { readonly type: "content-removed"; readonly content: ContentId }
   | { readonly type: "wanted"; readonly want: PageWant }
@@ -424,4 +424,11 @@ export type PieceSource =
 export interface OriginFailure {
   readonly kind: "unreachable" | "missing" | "changed";
   readonly error: RivuletError;
+}
+
+export interface WatchedTrack {
+  /** Its last stored position. */
+  readonly playing?: Playing | undefined;
+  /** The tracker is not told of its swarms, so only connected peers get it. */
+  readonly isUnannounced?: boolean;
 }

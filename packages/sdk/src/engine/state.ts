@@ -8,7 +8,7 @@ import type { Frame } from "../protocol/frame.ts";
 import type { SyncHasher } from "../protocol/knowledge.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
 import type { Playing } from "../protocol/signaling/announce.ts";
-import type { Effect, EngineEvent, OriginSpeed, ReadId } from "./io.ts";
+import type { Effect, EngineEvent, OriginSpeed, ReadId, WatchedTrack } from "./io.ts";
 import { ENGINE_DEFAULTS, type EngineOptions } from "./options.ts";
 import { type Choker, TitForTat } from "./peers/choker.ts";
 import { Compressibility } from "./peers/compressibility.ts";
@@ -57,6 +57,8 @@ export interface EngineState {
   readonly fileSwarms: FileSwarms | undefined;
   /** The meeting swarms that we are in: those of all contents, and former ones that a dial still needs. */
   readonly meetingSwarms: Set<ContentId>;
+  /** Those of them that are or were a watched title's. */
+  readonly watchedSwarms: Set<ContentId>;
   readonly probe: ConnectivityProbe;
   /** We have announced, or are about to, that we have no free connection slot. */
   full: boolean;
@@ -165,7 +167,7 @@ export interface OpenContent {
   meetingSwarms: readonly ContentId[];
   hasCompany: boolean;
   /** Set for a title that is only seeded; see handlers/watched.ts. */
-  watched?: { readonly playing?: Playing | undefined } | undefined;
+  watched?: WatchedTrack | undefined;
   /** The track and position to announce. */
   playing: Playing | undefined;
   /** Set while a player loads that track. */
@@ -242,6 +244,7 @@ export function initialState(parts: EngineParts): EngineState {
     announcer: new Announcer({ timeoutMs: options.announceTimeoutMs }),
     fileSwarms: hash && new FileSwarms(hash, options.smallResourceBytes),
     meetingSwarms: new Set(),
+    watchedSwarms: new Set(),
     probe: new ConnectivityProbe({
       hasFailed: options.peersUnreachable,
       minConnectTimeoutMs: options.minConnectTimeoutMs,

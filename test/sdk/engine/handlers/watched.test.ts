@@ -24,10 +24,15 @@ function online(number: number, options = {}): Visitor {
   return visitor;
 }
 
-function hasWatched(visitor: Visitor, swarm: ContentId): Title {
+function hasWatched(visitor: Visitor, swarm: ContentId, isUnannounced = false): Title {
   const title = { content: `e${swarm.slice(1)}` as ContentId, geometry: Geometry.growing(), files: [] };
   visitor.loads(title);
-  visitor.input({ type: "meet", content: title.content, swarms: [swarm], watched: { playing } });
+  visitor.input({
+    type: "meet",
+    content: title.content,
+    swarms: [swarm],
+    watched: { playing, isUnannounced },
+  });
   return title;
 }
 
@@ -74,6 +79,28 @@ function viewerOf(seeder: Visitor, swarm: ContentId) {
   const offered = () => title.files.filter((one) => viewer.copies(title, one) > 0);
   return { viewer, title, talk, offered };
 }
+
+test("an unannounced track goes to a peer that plays it, and is announced once the page plays it too", () => {
+  const seeder = online(1);
+  seeder.adopts(hasWatched(seeder, WATCHED), OLD);
+  seeder.adopts(hasWatched(seeder, EARLIER, true), OLDER);
+  const { viewer, title, talk, offered } = viewerOf(seeder, WATCHED);
+  assert.deepEqual(offered(), [OLD]);
+  viewer.input({ type: "meet", content: title.content, swarms: [WATCHED, EARLIER] });
+  talk();
+  assert.deepEqual([offered(), announces(seeder.effects, EARLIER)], [[OLD, OLDER], []]);
+  seeder.opensTitle(EARLIER);
+  assert.ok(announces(seeder.effects, EARLIER)[0]?.want);
+});
+
+test("a peer whose dial outlasts a played track's swarm is no guest", () => {
+  const page = online(1);
+  const title = page.opensTitle(EARLIER);
+  page.adopts(title, NEW);
+  offer(page, 2, EARLIER);
+  page.input({ type: "meet", content: title.content, swarms: [PLAYED] });
+  assert.deepEqual(viewerOf(page, EARLIER).offered(), [NEW]);
+});
 
 test("a watched title is announced with its position at the tracker's interval, and nobody is dialled for it", () => {
   const seeder = online(1, { announceAloneMs: 5000 });

@@ -41,7 +41,7 @@ function openBrowser(t: TestContext) {
     });
     t.after(() => titles.close());
     /** The playlists of the next review's offers. */
-    const offered = async () => (await next()).map(({ playlist }) => playlist);
+    const offered = async () => [...new Set((await next()).map(({ playlist }) => playlist))];
     return { titles, next, offered };
   }
 
@@ -70,7 +70,7 @@ test("a later page offers the last eight titles, but not one that it plays itsel
   for (const title of [1, 2, 3, 4, 5, 6, 7, 8, 1, 9]) await watch(title);
   const page = open();
   assert.deepEqual(await page.offered(), [3, 4, 5, 6, 7, 8, 1, 9].map(playlistOf));
-  page.titles.played(playlistOf(1));
+  page.titles.played(`${playlistOf(1)}#t=5`, `${CDN}/1/1.ts`);
   assert.deepEqual(await page.offered(), [3, 4, 5, 6, 7, 8, 9].map(playlistOf));
 });
 
@@ -84,7 +84,14 @@ for (const [what, playlist, url, why] of [
   ["a signature", playlistOf("a"), `${CDN}/a/1.ts?token=secret`, /a query or a token/],
   ["an unknown query", playlistOf("a"), `${CDN}/a/1.ts?auth=secret`, /a query or a token/],
   ["a token in its path", playlistOf("a"), `${CDN}/s-secret/a/1.ts`, /a query or a token/],
-  ["a signed playlist", `${playlistOf("a")}?token=secret`, `${CDN}/a/1.ts`, /signed playlist/],
+  ["a signed playlist", `${playlistOf("a")}?token=secret`, `${CDN}/a/1.ts`, /a query or a token/],
+  [
+    "a playlist with an unknown query",
+    `${playlistOf("a")}?auth=secret`,
+    `${CDN}/a/1.ts`,
+    /a query or a token/,
+  ],
+  ["a playlist with the site's cookies", `${SITE}/a.m3u8`, `${CDN}/a/1.ts`, /cookies/],
   ["the site's cookies", playlistOf("a"), `${SITE}/a/1.ts`, /cookies/],
   ["no hashes", "https://other.example/a.m3u8", "https://other.example/1.ts", /manifest service/],
 ] as const)
@@ -94,6 +101,39 @@ for (const [what, playlist, url, why] of [
     assert.equal(storage.read("watched"), undefined);
     assert.match(warnings().join(), why);
   });
+
+test("a title whose responses are not stored is not listed, nor one that a page plays without uploading", (t) => {
+  const { open, storage, warnings } = openBrowser(t);
+  assert.equal(open().titles.record(playlistOf("a"), `${CDN}/a/1.ts`, false), false);
+  assert.equal(open({ maySeed: false }).titles.record(playlistOf("a"), `${CDN}/a/1.ts`), false);
+  assert.equal(open().titles.record(playlistOf("a"), "blob:https://site.example/1"), false);
+  assert.equal(storage.read("watched"), undefined);
+  assert.match(warnings().join(), /forbid storage/);
+});
+
+test("an exclusion that the server adds while the page runs replaces the offer", async (t) => {
+  const { open, watch } = openBrowser(t);
+  await watch("a");
+  const service: ManifestServiceInfo = { ...SERVICE };
+  const page = open({ service });
+  const [before] = await page.next();
+  Object.assign(service, { exclude: [`${CDN}/a/3.ts`] });
+  page.titles.review();
+  const after = await page.next();
+  assert.ok(
+    after.length > 0 &&
+      !after.some(
+        ({ id, segments }) => id === before?.id || segments.some(({ key }) => key.endsWith("3.ts")),
+      ),
+  );
+});
+
+test("an entry that is no URL ends no other offer", async (t) => {
+  const { open, watch, storage } = openBrowser(t);
+  await watch("a");
+  storage.write("watched", JSON.stringify([["junk", playlistOf("a")], ...readWatchList(storage)]));
+  assert.deepEqual(await open({ options: { exclude: ["/b/**"] } }).offered(), [playlistOf("a")]);
+});
 
 test("of a listed title, only public and current segments in the store are offered", async (t) => {
   const { open, store, watch } = openBrowser(t);

@@ -2,7 +2,7 @@ import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
-import { contentOfSwarm, type EngineState, type OpenContent, report } from "../state.ts";
+import { type EngineState, type OpenContent, report } from "../state.ts";
 import { sendProofs, shareContents } from "./sharing.ts";
 import { isSeedOnly } from "./watched.ts";
 
@@ -25,9 +25,10 @@ export function onMeet(
   const isSame = after.length === before.length && after.every((swarm) => before.includes(swarm));
   if (isSame && !watched && !open.watched) return;
   for (const swarm of after) {
-    // A watched title's announce has requested no peers.
-    const isNew = !state.meetingSwarms.has(swarm) || (!watched && contentOfSwarm(state, swarm)?.watched);
-    if (isNew) state.announcer.add(swarm, state.now);
+    // A watched title has requested no peers there, and may not have announced it.
+    const isNew = !state.meetingSwarms.has(swarm) || isSeedOnly(state, swarm);
+    if (isNew && !watched?.isUnannounced) state.announcer.add(swarm, state.now);
+    if (watched) state.watchedSwarms.add(swarm);
     state.meetingSwarms.add(swarm);
   }
   open.meetingSwarms = after;
@@ -42,6 +43,7 @@ export function onMeet(
 /** Leaves the swarms that no content meets in any more. The tracker relays a dial's signals only between members. */
 export function leaveMeetingSwarms({
   meetingSwarms,
+  watchedSwarms,
   contents,
   membership,
   announcer,
@@ -51,6 +53,7 @@ export function leaveMeetingSwarms({
     if ([...contents.values()].some((open) => open.meetingSwarms.includes(swarm))) continue;
     if (membership.dialsFor(swarm).length > 0) continue;
     meetingSwarms.delete(swarm);
+    watchedSwarms.delete(swarm);
     announcer.remove(swarm);
     membership.forget(swarm);
     effects.push({ type: "leave", content: swarm });

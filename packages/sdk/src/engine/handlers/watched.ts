@@ -8,9 +8,9 @@ import { contentOfSwarm, type EngineState } from "../state.ts";
  * slots and the uplink that the page's own contents leave. `admits` in state.ts decides who learns of them.
  */
 
-/** True for a meeting swarm in which we only seed. So is one that we are about to leave: it may have been a watched title's. */
+/** True for a meeting swarm in which we only seed. So is a watched title's that we are about to leave. */
 export function isSeedOnly(state: EngineState, swarm: ContentId | undefined): boolean {
-  if (!swarm || !state.meetingSwarms.has(swarm)) return false;
+  if (!swarm || !state.watchedSwarms.has(swarm)) return false;
   const open = contentOfSwarm(state, swarm);
   return !open || !!open.watched;
 }

@@ -44,7 +44,7 @@ export interface WaitingEvents {
 }
 
 interface PresenceEvents {
-  /** What the page may offer may have changed: by a welcome, a policy, `setUpload` or `stopSeeding`. */
+  /** What the page offers may have changed: with a welcome, a policy, `setUpload` or `stopSeeding`, and once a minute. */
   offer: undefined;
   /** Any of the getters may have changed. */
   change: undefined;

@@ -2,8 +2,9 @@ import type { GivenOptions } from "../../client/options.ts";
 import { pageUrl, parseUrl } from "../../platform/urls.ts";
 
 /** The name of the leader's lock, and of the channel of the tabs that share its engine. */
-export function tabsName({ manifest, signal = "/" }: Partial<GivenOptions>): string {
-  return `rivulet 2 ${parseUrl(manifest ?? signal, pageUrl())?.href}`;
+export function tabsName({ manifest, signal = "/", seedWatched }: Partial<GivenOptions>): string {
+  // A leader would list the titles of tabs without the option. The Service Worker knows tabs by their manifest alone.
+  return `rivulet 2 ${parseUrl(manifest ?? signal, pageUrl())?.href}${seedWatched && !manifest ? " watched" : ""}`;
 }
 
 /** A page in the back/forward cache, or frozen in the background, must not hold up other tabs or peers. */

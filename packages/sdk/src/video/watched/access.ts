@@ -8,13 +8,13 @@ import type { IndexedSegment } from "../../platform/store/segment-index.ts";
  * have requested it as the player did. Segments that came with a login, or with cookies from another origin, are never stored.
  */
 
-/** What may have admitted the player to a URL, as the end of a sentence. Undefined for a public one. */
+/** What may have admitted the player to a URL, as the end of a sentence about its title. Undefined for a public one. */
 export function credentialOf(url: string, canonical: string, pageUrl: string): string | undefined {
   const { origin, search } = new URL(url);
   // A page cannot see its `HttpOnly` cookies.
-  if (origin === new URL(pageUrl).origin) return "come from the page's own origin, and so with its cookies";
+  if (origin === new URL(pageUrl).origin) return "comes from the page's own origin, and so with its cookies";
   // Not every CDN's signature is known.
-  return search || url !== canonical ? "have a query or a token in their URLs" : undefined;
+  return search || url !== canonical ? "has a query or a token in its URLs" : undefined;
 }
 
 /** Whether the player requested a stored segment by its canonical URL, and that is public. */

@@ -14,7 +14,7 @@ export const watched: Plugin = {
       .catch(problem);
     const tell = (call: (seeder: WatchedSeeder) => void) => void seeder.then((one) => one && call(one));
     return {
-      onVideo: (playlist) => tell(({ titles }) => titles.played(playlist)),
+      onVideo: (playlist, url) => tell(({ titles }) => titles.played(playlist, url)),
       onStored: (playlist, url) => tell(({ titles }) => titles.record(playlist, url)),
       onStopSeeding: () => tell(({ titles }) => titles.review()),
       close: () => tell((one) => one.close()),

@@ -1,7 +1,7 @@
-import type { ContentId } from "../../base/ids.ts";
 import { minute } from "../../base/time.ts";
 import type { PageStorage } from "../../client/page-storage.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
+import { MAX_LOADED_FILES } from "../../content/segment-query.ts";
 import { MAX_PRIVATE_RESOURCES } from "../../engine/transfer/transfer.ts";
 import type { ListedSegments } from "../hashes/listed-segments.ts";
 import { LoadedReport } from "../hashes/loaded-report.ts";
@@ -9,7 +9,9 @@ import type { SegmentLists } from "../hashes/segment-lists.ts";
 import type { StreamParts } from "../hashes/stream-parts.ts";
 import { type Offer, WatchedTitles } from "./watched-titles.ts";
 
-/** The service forgets what viewers have after twice this time without a request. */
+/** The title that is being played evicts the others meanwhile. */
+const REVIEW_EVERY_MS = minute;
+/** The service keeps only the latest reports of a title. */
 const REPEAT_REPORT_MS = 5 * minute;
 
 interface SeederParts extends StreamParts {
@@ -23,8 +25,8 @@ interface SeederParts extends StreamParts {
 export class WatchedSeeder {
   readonly titles: WatchedTitles;
   readonly #parts: SeederParts;
-  /** By swarm, the function that closes its content. */
-  readonly #seeded = new Map<ContentId, () => void>();
+  /** By an offer's id, the function that closes its content. */
+  readonly #seeded = new Map<string, () => void>();
   readonly #stops: readonly (() => void)[];
 
   constructor(parts: SeederParts) {
@@ -42,7 +44,9 @@ export class WatchedSeeder {
     const review = () => this.titles.review();
     const onWelcome = (pushed?: unknown) => pushed ?? review();
     offer.listeners.add(onWelcome);
+    const timer = setInterval(review, REVIEW_EVERY_MS);
     this.#stops = [
+      () => clearInterval(timer),
       () => offer.listeners.delete(onWelcome),
       upload.on("change", review),
       conditions.onChange(review),
@@ -57,20 +61,20 @@ export class WatchedSeeder {
   }
 
   #seedOnly(offers: readonly Offer[]): void {
-    const wanted = new Map(offers.map((offer) => [offer.swarm, offer]));
-    for (const [swarm, close] of this.#seeded) {
-      if (wanted.has(swarm)) continue;
-      this.#seeded.delete(swarm);
+    const wanted = new Map(offers.map((offer) => [offer.id, offer]));
+    for (const [id, close] of this.#seeded) {
+      if (wanted.has(id)) continue;
+      this.#seeded.delete(id);
       close();
     }
-    for (const [swarm, offer] of wanted)
-      if (!this.#seeded.has(swarm)) this.#seeded.set(swarm, seed(offer, this.#parts));
+    for (const [id, offer] of wanted)
+      if (!this.#seeded.has(id)) this.#seeded.set(id, seed(offer, this.#parts));
   }
 }
 
 /** Opens a content, which stays empty until a peer comes for it. Returns a function that closes it. */
 function seed(offer: Offer, parts: SeederParts): () => void {
-  const { playlist, swarm, playing, segments } = offer;
+  const { playlist, swarm, playing, isAnnounced, segments } = offer;
   const { environment, emitter } = parts;
   const ignore = () => undefined;
   const listed = new parts.ListedSegments({ playlist, isLive: false }, parts, {
@@ -94,7 +98,7 @@ function seed(offer: Offer, parts: SeederParts): () => void {
       type: "meet",
       content: open.manifest.content,
       swarms: [swarm],
-      watched: { playing },
+      watched: { playing, isUnannounced: !isAnnounced },
     });
   }, ignore);
   const unlisten = emitter.on("peer-connected", reportIfDue);
@@ -109,7 +113,8 @@ async function report({ playlist, segments }: Offer, parts: SeederParts): Promis
   const service = parts.offer.info;
   if (!service || service.mapped) return;
   const loaded = new LoadedReport();
-  for (const { place } of segments) loaded.offers(place);
+  // Once the first ones have saved bytes, it hashes the others without a report.
+  for (const { place } of segments.slice(0, MAX_LOADED_FILES)) loaded.offers(place);
   const lists = new parts.SegmentLists({
     ...parts,
     playlist,

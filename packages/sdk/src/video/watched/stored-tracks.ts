@@ -4,57 +4,59 @@ import { TrackNames } from "../../client/segments/tracks.ts";
 import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import type { Playing } from "../../protocol/signaling/announce.ts";
 
+/** Two renditions and the audio. */
+const MAX_TRACKS = 3;
 /** A second track is announced if it has this share of the largest one's bytes. */
 const SECOND_TRACK_SHARE = 1 / 4;
+/** So many segments in a row give a track its name. */
+const NAMING_SEGMENTS = 6;
 
-/** A stored segment, with what a viewer who plays it tells the signaling server. */
 export interface TrackedSegment extends IndexedSegment {
-  /** The name of its track's swarm. Undefined for a track's first segment, and for names without an order. */
-  readonly track: string | undefined;
-  readonly playing: Playing | undefined;
+  /** The name of the swarm in which its viewers meet. */
+  readonly track: string;
 }
 
-/** Names the tracks as a viewer does who plays the segments in this order. */
-export function withTracks(segments: readonly IndexedSegment[]): TrackedSegment[] {
-  const [swarms, positions] = [new TrackNames(), new TrackNames()];
-  return segments.map((segment) => {
-    const { url, range } = parseSegmentUrl(segment.key);
-    if (!range) swarms.played(url);
-    const place = placeInTrack(segment.key, positions);
-    return { ...segment, track: range ? url : swarms.nameOf(url), playing: place && playingOf(place) };
-  });
-}
-
-/** What is offered in one swarm. */
+/** What is offered in one swarm. It has no segment of another track: an advert's viewers must not learn of the title. */
 export interface StoredTrack {
   /** The swarm's name. */
   readonly name: string;
-  /** Its last position. */
+  /** False: it is only for peers that have come for another track, so that nobody starts an engine here for the audio alone. */
+  readonly isAnnounced: boolean;
+  /** What a viewer of its last segment tells the signaling server. */
   readonly playing: Playing | undefined;
-  /** Its own first, each in the order in which they were loaded. */
+  /** In playback order. */
   readonly segments: readonly IndexedSegment[];
 }
 
-/**
- * A title is offered in the swarms of its one or two largest tracks, so that viewers of other renditions start no engine here.
- * The largest has all other segments too, such as the audio. Without any track, viewers meet in the title's swarm.
- */
-export function mainTracks(segments: readonly TrackedSegment[], title: string): StoredTrack[] {
+/** Names the tracks as a viewer does who plays the segments in this order. Without a track, viewers meet in the title's swarm. */
+export function withTracks(segments: readonly IndexedSegment[]): TrackedSegment[] {
+  const tracks = new TrackNames();
+  const named = segments.map((segment) => {
+    const { url, range } = parseSegmentUrl(segment.key);
+    if (!range) tracks.played(url);
+    return { ...segment, track: range ? url : (tracks.nameOf(url) ?? segment.title) };
+  });
+  const { compare } = new Intl.Collator("en", { numeric: true });
+  return named.sort((a, b) => compare(a.key, b.key));
+}
+
+/** The largest tracks of a title. */
+export function mainTracks(segments: readonly TrackedSegment[]): StoredTrack[] {
   const bytes = new Map<string, number>();
-  for (const { track, file } of segments)
-    if (track) bytes.set(track, (bytes.get(track) ?? 0) + file.sizeBytes);
-  const [[first, firstBytes] = [title, 0], [second, secondBytes] = ["", 0]] = [...bytes].sort(
-    ([, a], [, b]) => b - a,
-  );
-  const names = second && secondBytes >= SECOND_TRACK_SHARE * firstBytes ? [first, second] : [first];
-  const others = segments.filter(({ track = "" }) => !names.includes(track));
-  return names.map((name) => {
+  for (const { track, file } of segments) bytes.set(track, (bytes.get(track) ?? 0) + file.sizeBytes);
+  const largest = [...bytes].sort(([, a], [, b]) => b - a).slice(0, MAX_TRACKS);
+  const leastBytes = SECOND_TRACK_SHARE * Math.max(...bytes.values());
+  return largest.map(([name, sum], rank) => {
     const own = segments.filter(({ track }) => track === name);
-    return { name, playing: lastOf(own), segments: name === first ? [...own, ...others] : own };
+    return { name, isAnnounced: rank < 2 && sum >= leastBytes, playing: lastPosition(own), segments: own };
   });
 }
 
-function lastOf(segments: readonly TrackedSegment[]): Playing | undefined {
-  const positions = segments.flatMap(({ playing }) => playing ?? []);
-  return positions.sort((a, b) => (b.segment ?? 0) - (a.segment ?? 0))[0];
+function lastPosition(segments: readonly IndexedSegment[]): Playing | undefined {
+  const tracks = new TrackNames();
+  const place = segments
+    .slice(-NAMING_SEGMENTS)
+    .map(({ key }) => placeInTrack(key, tracks))
+    .pop();
+  return place && playingOf(place);
 }

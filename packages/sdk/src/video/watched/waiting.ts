@@ -1,14 +1,16 @@
 import type { ContentId } from "../../base/ids.ts";
+import { plainGet } from "../../client/http.ts";
 import { pageStorage } from "../../client/page-storage.ts";
 import { mayStore } from "../../client/policy/may-store.ts";
-import { playlistOrFolder } from "../../client/segments/canonical-names.ts";
+import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import { storableHeaders } from "../../client/segments/stored/index-entry.ts";
 import type { StartWaiting } from "../../client/waiting-plugin.ts";
 import { sha256 } from "../../platform/crypto.ts";
 import { openSegmentIndex } from "../../platform/store/segment-index.ts";
 import { pageUrl } from "../../platform/urls.ts";
 import { type Offer, WatchedTitles } from "./watched-titles.ts";
 
-/** A page without an engine announces its watched titles, and asks for no peers there. So only a viewer's signal wakes it. */
+/** A page without an engine announces its watched titles, and requests no peers there. So only a viewer's signal wakes it. */
 export const start: StartWaiting = (visit, { presence }) => {
   const { options, page, held } = visit;
   const offered = new Set<ContentId>();
@@ -19,7 +21,9 @@ export const start: StartWaiting = (visit, { presence }) => {
   const announce = (offers: readonly Offer[]) => {
     if (welcome !== presence.welcome) offered.clear();
     welcome = presence.welcome;
-    const wanted = new Map(offers.map(({ swarm, playing }) => [swarm, playing]));
+    const wanted = new Map(
+      offers.filter(({ isAnnounced }) => isAnnounced).map(({ swarm, playing }) => [swarm, playing]),
+    );
     for (const content of offered) {
       if (wanted.has(content) && !presence.swarms.has(content)) continue;
       offered.delete(content);
@@ -41,7 +45,6 @@ export const start: StartWaiting = (visit, { presence }) => {
     }
   };
 
-  const maySeed = () => presence.seeds && mayStore(options);
   const titles = new WatchedTitles({
     options,
     pageUrl: pageUrl(),
@@ -50,23 +53,24 @@ export const start: StartWaiting = (visit, { presence }) => {
     hasher: sha256,
     stoppedTitles: page.stoppedTitles,
     service: () => presence.welcome?.manifests,
-    maySeed,
+    maySeed: () => presence.seeds && mayStore(options),
     onOffers: announce,
   });
 
   const recorded = new WeakSet<object>();
-  let isStorable = false;
+  let isListed = false;
   const record = () => {
-    for (const segment of presence.welcome && maySeed() ? held.latest : []) {
+    for (const segment of presence.welcome ? held.latest : []) {
       const { url, details } = segment;
-      if (recorded.has(segment) || !details.playback || details.playback.live) continue;
+      const { playback, request } = details;
+      if (recorded.has(segment) || !playback || playback.live || !/^https?:/.test(url)) continue;
       recorded.add(segment);
-      const playlist = playlistOrFolder(url, details.playback);
-      titles.played(playlist);
-      isStorable = titles.record(playlist, url);
+      const isPlain = plainGet(url, { ...request, playback } as RivuletRequestInit, url);
+      titles.played(playback.playlist, url);
+      isListed = titles.record(playback.playlist, url, Boolean(isPlain && storableHeaders(url, details)));
     }
     // Without the option, a short viewing stays in memory, and is lost with the page.
-    if (isStorable) visit.spillHeld();
+    if (isListed) visit.spillHeld();
   };
 
   const stops = [

@@ -4,7 +4,7 @@ import { minute } from "../../base/time.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { PageStorage } from "../../client/page-storage.ts";
-import { canonicalNames } from "../../client/segments/canonical-names.ts";
+import { canonicalNames, playlistOrFolder } from "../../client/segments/canonical-names.ts";
 import { titleExclusion } from "../../client/segments/exclusions.ts";
 import { addToWatchList, readWatchList, type Watched } from "../../client/segments/stored/watch-list.ts";
 import { findOrigin } from "../../content/origin-patterns.ts";
@@ -15,18 +15,20 @@ import { say } from "../../platform/console.ts";
 import { SEGMENT } from "../../platform/store/indexeddb-records.ts";
 import { storedSegmentKeys } from "../../platform/store/listed-files.ts";
 import type { SegmentIndex } from "../../platform/store/segment-index.ts";
+import { parseUrl } from "../../platform/urls.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import { credentialOf, isPublic } from "./access.ts";
 import { mainTracks, type StoredTrack, type TrackedSegment, withTracks } from "./stored-tracks.ts";
 
 /** What a privacy notice can promise. */
 const MAX_AGE_MS = 30 * 24 * 60 * minute;
-/** The title that is being played evicts the others meanwhile. */
-const REVIEW_EVERY_MS = minute;
+const MANUAL = "docs/video.md#seeding-watched-titles";
 
 export interface Offer extends StoredTrack {
   readonly playlist: string;
   readonly swarm: ContentId;
+  /** Another offer with this id has the same segments, except those that were evicted. */
+  readonly id: string;
 }
 
 interface WatchedTitlesParts {
@@ -46,106 +48,121 @@ interface WatchedTitlesParts {
 /** Records the titles that this page stores, and decides which of earlier pages it offers. With an engine and without. */
 export class WatchedTitles {
   readonly #parts: WatchedTitlesParts;
-  /** By playlist: those of earlier pages, and their public segments once they are read. */
-  readonly #earlier: Map<string, Promise<TrackedSegment[]> | undefined>;
-  readonly #timer = setInterval(() => this.review(), REVIEW_EVERY_MS);
+  /** The playlists that this page has played. They are seeded as any other title. */
+  readonly #played = new Set<string>();
+  /** By playlist, the titles that were listed when the page was shown. What another tab lists later, that tab seeds. */
+  readonly #earlier = new Map<
+    string,
+    { readonly rules: string; readonly segments: Promise<TrackedSegment[]> } | undefined
+  >();
+  readonly #closed = new AbortController();
   #reviews = 0;
 
   constructor(parts: WatchedTitlesParts) {
+    const { signal } = this.#closed;
     this.#parts = parts;
-    this.#earlier = new Map(readWatchList(parts.storage).map(([playlist]) => [playlist, undefined]));
     // `forget` in another tab, or `Clear-Site-Data`.
-    if (parts.index) parts.index.onGone = this.#forget;
-    globalThis.addEventListener?.("storage", this.#onStorage);
-    this.review();
+    if (parts.index) parts.index.onGone = () => this.#startWith([]);
+    const onStorage = ({ key }: StorageEvent) => (key === null || key.endsWith("watched")) && this.review();
+    const onShow = ({ persisted }: PageTransitionEvent) =>
+      persisted && this.#startWith(readWatchList(parts.storage));
+    globalThis.addEventListener?.("storage", onStorage, { signal });
+    globalThis.addEventListener?.("pageshow", onShow, { signal });
+    this.#startWith(readWatchList(parts.storage));
   }
 
-  /** A player of this page has requested the title, so it is seeded as any other. */
-  played(playlist: string): void {
-    if (this.#earlier.delete(playlist)) this.review();
+  /** A player has requested this segment. */
+  played(playlist: string | undefined, url: string): void {
+    const listed = listedAs(playlist, url);
+    if (!listed || this.#played.has(listed)) return;
+    this.#played.add(listed);
+    if (this.#earlier.has(listed)) this.review();
   }
 
-  /** Lists a VOD title for later pages, by a segment that the player has got. False if they could not offer it. */
-  record(playlist: string, url: string): boolean {
+  /**
+   * Lists a VOD title for later pages, by a segment that the player has got. False if they could not offer it.
+   * @param isStorable false for a response that no page stores.
+   */
+  record(given: string | undefined, url: string, isStorable = true): boolean {
     const { options, storage, stoppedTitles, pageUrl } = this.#parts;
     const service = this.#parts.service();
-    if (stoppedTitles?.has(playlist) || this.#exclusion(service)(url, playlist)) return false;
+    const playlist = listedAs(given, url);
+    if (
+      !playlist ||
+      !this.#parts.maySeed() ||
+      stoppedTitles?.has(given) ||
+      this.#exclusion(service)(url, playlist)
+    )
+      return false;
     const { title, canonical } = canonicalNames(playlist, service, options);
-    const plain = withoutPlayerParameters(url);
-    const isSigned =
-      canonicalNames(playlist, service, { ...options, streamId: undefined }).title !== playlist;
-    const why = !hasHashes(service, url, playlist)
-      ? "have no hashes from the manifest service"
-      : (credentialOf(plain, canonical(plain), pageUrl) ?? (isSigned && "come from a signed playlist"));
-    if (why)
-      say(
-        "watched",
-        `seedWatched does not apply to this title: its segments ${why}. See docs/video.md#seeding-watched-titles.`,
-      );
+    const credential = (one: string) => credentialOf(one, canonical(one), pageUrl);
+    let why = credential(withoutPlayerParameters(url)) ?? credential(playlist);
+    if (!isStorable) why = "needs a login or cookies, or its responses forbid storage";
+    if (!hasHashes(service, url, playlist)) why = "has no hashes from the manifest service";
+    if (why) say("watched", `seedWatched does not apply to this title: it ${why}. See ${MANUAL}.`);
     else addToWatchList(storage, [playlist, title]);
     return !why;
   }
 
-  /** Call when `service`, `maySeed` or the watch list may have changed. */
+  /** Call when `service` or `maySeed` may have changed, or the store may have evicted a title. */
   review(): void {
+    if (this.#closed.signal.aborted) return;
     const review = ++this.#reviews;
     void this.#offers().then((offers) => review === this.#reviews && this.#parts.onOffers(offers));
   }
 
   close(): void {
     this.#reviews++;
-    this.#earlier.clear();
-    clearInterval(this.#timer);
-    globalThis.removeEventListener?.("storage", this.#onStorage);
+    this.#closed.abort();
   }
 
-  readonly #forget = (): void => {
+  #startWith(list: readonly Watched[]): void {
     this.#earlier.clear();
+    for (const [playlist] of list) this.#earlier.set(playlist, undefined);
     this.review();
-  };
-
-  /** Another tab may have called `stopSeeding`. */
-  readonly #onStorage = ({ key }: StorageEvent): void => {
-    if (key === null || key.endsWith("watched")) this.review();
-  };
+  }
 
   async #offers(): Promise<Offer[]> {
     const { storage, hasher } = this.#parts;
     const service = this.#parts.service();
-    const listed = readWatchList(storage).filter(([playlist]) => this.#earlier.has(playlist));
+    const listed = readWatchList(storage).filter(
+      ([playlist]) => this.#earlier.has(playlist) && !this.#played.has(playlist),
+    );
     if (!service || listed.length === 0 || !this.#parts.maySeed()) return [];
     // If that is unknown, the engine finds out when a peer comes.
     const stored = await storedSegmentKeys().catch(() => undefined);
-    const isExcluded = this.#exclusion(service);
+    const rules = JSON.stringify(service);
     const offers: Offer[] = [];
     for (const [playlist, title] of listed) {
-      const segments = (await this.#segmentsOf([playlist, title])).filter(
-        ({ key, file, loadedAt }) =>
-          stored?.has(SEGMENT + toHex(file.root)) !== false &&
-          Date.now() - loadedAt < MAX_AGE_MS &&
-          !isExcluded(key, playlist),
+      if (!this.#earlier.has(playlist)) continue;
+      let read = this.#earlier.get(playlist);
+      if (read?.rules !== rules)
+        read = { rules, segments: this.#read([playlist, title], service).catch(() => []) };
+      this.#earlier.set(playlist, read);
+      const segments = (await read.segments).filter(
+        ({ file, loadedAt }) =>
+          stored?.has(SEGMENT + toHex(file.root)) !== false && Date.now() - loadedAt < MAX_AGE_MS,
       );
-      if (!segments[0] || !hasHashes(service, segments[0].key, playlist)) continue;
-      for (const track of mainTracks(segments, title))
-        offers.push({ ...track, playlist, swarm: await streamSwarmId(track.name, hasher) });
+      for (const track of mainTracks(segments)) {
+        const id = `${playlist} ${track.name} ${track.isAnnounced} ${rules}`;
+        offers.push({ ...track, id, playlist, swarm: await streamSwarmId(track.name, hasher) });
+      }
     }
     return offers;
   }
 
-  async #segmentsOf([playlist, title]: Watched): Promise<TrackedSegment[]> {
-    if (!this.#earlier.has(playlist)) return [];
-    const reading = this.#earlier.get(playlist) ?? this.#read(title).catch(() => []);
-    this.#earlier.set(playlist, reading);
-    return reading;
-  }
-
-  async #read(title: string): Promise<TrackedSegment[]> {
-    const entries = (await this.#parts.index?.ofTitle(title)) ?? [];
-    const arePublic = await Promise.all(entries.map((entry) => isPublic(entry, this.#parts)));
-    const kept = entries.filter(
-      ({ isOutdated, keptIn }, at) => arePublic[at] && !isOutdated && keptIn !== "http-cache",
+  /** The segments that may be offered under the service's rules. */
+  async #read([playlist, title]: Watched, service: ManifestServiceInfo): Promise<TrackedSegment[]> {
+    const isExcluded = this.#exclusion(service);
+    const entries = ((await this.#parts.index?.ofTitle(title)) ?? []).filter(
+      ({ key, isOutdated, keptIn }) =>
+        !isOutdated &&
+        keptIn !== "http-cache" &&
+        !isExcluded(key, playlist) &&
+        hasHashes(service, key, playlist),
     );
-    return withTracks(kept.sort((a, b) => a.loadedAt - b.loadedAt));
+    const arePublic = await Promise.all(entries.map((entry) => isPublic(entry, this.#parts)));
+    return withTracks(entries.filter((_, at) => arePublic[at]).sort((a, b) => a.loadedAt - b.loadedAt));
   }
 
   #exclusion(service: ManifestServiceInfo | undefined): (url: string, playlist: string) => boolean {
@@ -154,6 +171,12 @@ export class WatchedTitles {
     return (url, playlist) =>
       options.streamDiscovery === false || isExcluded(service, url, playlist) || !serves(url);
   }
+}
+
+/** The playlist by which the watch list has a segment's title. Undefined for a segment that no origin serves. */
+function listedAs(playlist: string | undefined, url: string): string | undefined {
+  if (!/^https?:/.test(url)) return undefined;
+  return parseUrl(withoutPlayerParameters(playlistOrFolder(url, { playlist })), url)?.href.split("#")[0];
 }
 
 /** Only such titles are in the segment index. */
