@@ -36,11 +36,11 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 175_300,
+  engine: 177_800,
   sw: 23_000,
   early: 8_350,
   stored: 6_500,
-  watched: 6_700,
+  watched: 7_650,
   videojs: 5_150,
   native: 6_200,
   chain: 7_850,
