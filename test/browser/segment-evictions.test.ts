@@ -40,24 +40,45 @@ const pages = {
 
 for (const [kind, open] of Object.entries(pages))
   describe(`A page ${kind}`, () => {
-    it("keeps its title's beginning in half of the quota, which a later page evicts", async () => {
+    it("keeps its title's beginning in three quarters of the quota, which a later page evicts", async () => {
       const name = newDatabase();
       await (await open(name))("A", [0, 1, 2, 3, 4, 5]);
-      equal(await onDisk(name), "0,1,4,5");
+      equal(await onDisk(name), "0,1,2,5");
       await (await open(name))("B", [6]);
-      equal(await onDisk(name), "1,4,5,6");
+      equal(await onDisk(name), "1,2,5,6");
     });
 
-    it("gives that half to its next title, as far as that needs it", async () => {
+    it("gives that share to its next title, as far as that needs it", async () => {
       const name = newDatabase();
       const play = await open(name);
       await play("A", [0, 1, 2, 3, 4]);
       await play("B", [5]);
-      equal(await onDisk(name), "0,3,4,5");
+      equal(await onDisk(name), "0,1,4,5");
       await play("B", [6, 7, 8, 9]);
-      equal(await onDisk(name), "5,6,8,9");
+      equal(await onDisk(name), "5,6,7,9");
     });
   });
+
+describe("Beyond the first quarter of the quota, a segment", () => {
+  /** Plays 0 to 2, does something with each of them, and plays on. */
+  async function heldAfter(use: (store: IndexedDbStore, key: string) => Promise<unknown>) {
+    const store = await openQuietly({ name: newDatabase(), quotaBytes: 100 });
+    for (const n of [0, 1, 2, 3, 4, 5, 6, 7]) {
+      if (n === 3) for (const earlier of [0, 1, 2]) await use(store, keyOf(earlier));
+      store.played(keyOf(n), "A");
+      await store.put(keyOf(n), piece(n, 25));
+    }
+    return held(store);
+  }
+
+  it("makes room for a later one once a peer has read it", async () => {
+    equal(await heldAfter((store, key) => store.get(key)), "0,3,4,7");
+  });
+
+  it("stays if it was read for the page's own player", async () => {
+    equal(await heldAfter((store, key) => store.get(key).then(() => store.played(key, "A"))), "0,1,2,7");
+  });
+});
 
 describe("IndexedDbStore tells its listener", () => {
   /** A store with segments 0 and 1. `told` resolves once the listener has found that it holds these. */

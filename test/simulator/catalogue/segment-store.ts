@@ -1,21 +1,22 @@
 import type { Resource } from "#sdk/content/manifest.ts";
 
-/** Of the quota. Newcomers need a title's beginning. */
-const PROTECTED_SHARE = 1 / 2;
+/** Of the quota, as in `platform/store/spared-segments.ts`. */
+const BEGINNING_SHARE = 1 / 4;
+const UNREAD_SHARE = 3 / 4;
 
 /**
  * The segments that a browser keeps of titles from a CDN on another origin, with an engine or without. The least recently used are
- * evicted at the quota, except the first ones that the open page has stored.
+ * evicted at the quota, except the first ones that the open page has stored, and the next ones that no peer has read.
  */
 export class SegmentStore {
   onEvicted: ((file: Resource) => void) | undefined;
   readonly #quotaBytes: number;
   /** The least recently used first. */
   readonly #files = new Set<Resource>();
-  readonly #protected = new Set<Resource>();
+  /** For each, whether it stays so after a peer has read it. */
+  readonly #spared = new Map<Resource, boolean>();
   #bytes = 0;
-  /** What the open page has stored. */
-  #pageBytes = 0;
+  #sparedBytes = 0;
 
   constructor(quotaBytes: number) {
     this.#quotaBytes = quotaBytes;
@@ -26,14 +27,16 @@ export class SegmentStore {
   }
 
   add(file: Resource): void {
-    if (this.has(file)) return this.touch(file);
+    if (this.has(file)) return this.#use(file);
     this.#files.add(file);
     this.#bytes += file.sizeBytes;
-    this.#pageBytes += file.sizeBytes;
-    if (this.#pageBytes <= PROTECTED_SHARE * this.#quotaBytes) this.#protected.add(file);
+    if (this.#sparedBytes + file.sizeBytes <= UNREAD_SHARE * this.#quotaBytes) {
+      this.#sparedBytes += file.sizeBytes;
+      this.#spared.set(file, this.#sparedBytes <= BEGINNING_SHARE * this.#quotaBytes);
+    }
     for (const oldest of this.#files) {
       if (this.#bytes <= this.#quotaBytes) break;
-      if (this.#protected.has(oldest)) continue;
+      if (this.#spared.has(oldest)) continue;
       this.#files.delete(oldest);
       this.#bytes -= oldest.sizeBytes;
       this.onEvicted?.(oldest);
@@ -42,11 +45,18 @@ export class SegmentStore {
 
   /** A peer reads it. */
   touch(file: Resource): void {
-    if (this.#files.delete(file)) this.#files.add(file);
+    this.#use(file);
+    if (this.#spared.get(file) !== false) return;
+    this.#spared.delete(file);
+    this.#sparedBytes -= file.sizeBytes;
   }
 
   closePage(): void {
-    this.#protected.clear();
-    this.#pageBytes = 0;
+    this.#spared.clear();
+    this.#sparedBytes = 0;
+  }
+
+  #use(file: Resource): void {
+    if (this.#files.delete(file)) this.#files.add(file);
   }
 }

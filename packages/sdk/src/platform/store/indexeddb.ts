@@ -110,6 +110,7 @@ export class IndexedDbStore implements PieceStore {
     const pending = this.#pending.get(hash);
     if (pending) return pending.bytes;
     this.touch([hash]);
+    this.#records.spared.read(hash);
     const held = this.#memory.get(hash);
     if (held || this.#closing) return held;
     return this.#reads.get(hash) ?? this.#read(hash);
@@ -135,7 +136,7 @@ export class IndexedDbStore implements PieceStore {
   }
 
   played(hash: string, title: unknown): void {
-    this.#records.beginnings.add(hash, title);
+    this.#records.spared.played(hash, title);
   }
 
   watch(onChange: () => void): void {

@@ -1,10 +1,10 @@
 import { promisifyRequest } from "idb-keyval";
 import { minute, second } from "../../base/time.ts";
 import { within } from "../timers.ts";
-import { Beginnings } from "./beginnings.ts";
 import { BrowserQuota } from "./browser-quota.ts";
 import { type Connection, connect } from "./connection.ts";
 import { commit, indexKey, isQuotaError, PieceIndex, REFUSAL, readIndex } from "./indexeddb-records.ts";
+import { SparedSegments } from "./spared-segments.ts";
 
 /** The new state of a record: these bytes, or undefined to delete it. */
 export interface RecordWrite {
@@ -22,8 +22,6 @@ const RECOUNT_MS = 1 * minute;
 const ESTIMATE_MS = 1 * second;
 /** When the store is full, files that are larger than its quota keep this share of it. */
 const OVERSIZED_SHARE = 1 / 4;
-/** A page's own writes do not evict the beginning of its title, up to this share of the quota. */
-const BEGINNING_SHARE = 1 / 2;
 
 interface RecordStoreListener {
   /** The database was deleted, or the browser has closed it. */
@@ -38,7 +36,7 @@ interface RecordStoreListener {
  */
 export class RecordStore {
   readonly index = new PieceIndex(Date.now);
-  readonly beginnings = new Beginnings();
+  readonly spared = new SparedSegments();
   database: Connection;
   readonly #quotaBytes: number;
   readonly #browser = new BrowserQuota();
@@ -144,9 +142,9 @@ export class RecordStore {
     const { index, allowedBytes } = this;
     const { bytes: heldBytes, oversizedBytes } = index;
     const excessBytes = Math.min(bytesToFree, oversizedBytes - allowedBytes * OVERSIZED_SHARE);
-    const beginning = this.beginnings.within(allowedBytes * BEGINNING_SHARE, index);
+    const spared = this.spared.within(allowedBytes, index);
     const oversized = index.evict(excessBytes, (_, entry) => entry.isOversized === true);
-    const others = index.evict(bytesToFree - (heldBytes - index.bytes), (key) => !beginning.has(key));
+    const others = index.evict(bytesToFree - (heldBytes - index.bytes), (key) => !spared.has(key));
     for (const key of others) this.#listener.onEvicted?.(key);
     for (const key of [...oversized, ...others]) changes.set(key, undefined).set(indexKey(key), undefined);
   }

@@ -23,7 +23,7 @@ export class RecordWriter {
       this.#signal.throwIfAborted();
       await records.recount();
       this.#signal.throwIfAborted();
-      records.beginnings.add(key, title);
+      records.spared.played(key, title);
       const isStored = records.index.get(key);
       if (isStored) records.index.use(key, bytes.byteLength);
       await records.write(new Map(isStored ? [] : [[key, { bytes }]]), [key]);
