@@ -127,14 +127,14 @@ test("a page offers the latest eight titles", () => {
   );
 });
 
-test("a store evicts the least recently used, except the open page's beginning and what no peer has read after it", () => {
+test("a store evicts the least recently played, except the open page's beginning and what no peer has read after it", () => {
   const recording = new Recording({ bytesPerSecond: [MIB], segmentMs: second }, 20);
   const files = Array.from({ length: 20 }, (_, index) => recording.fileOf({ rendition: 0, index }));
   const store = new SegmentStore(8 * MIB);
   const kept = () => files.flatMap((file, at) => (store.has(file) ? at : []));
   for (const file of files.slice(0, 10)) store.add(file);
   assert.deepEqual(kept(), [0, 1, 2, 3, 4, 5, 8, 9]);
-  for (const file of files.slice(0, 4)) store.touch(file);
+  for (const file of files.slice(0, 4)) store.read(file);
   for (const file of files.slice(10, 16)) store.add(file);
   assert.deepEqual(kept(), [0, 1, 4, 5, 10, 11, 14, 15]);
   store.closePage();
@@ -142,7 +142,7 @@ test("a store evicts the least recently used, except the open page's beginning a
   assert.deepEqual(kept(), [10, 11, 14, 15, 16, 17, 18, 19]);
 });
 
-test("what a peer has read before the simulation began stays longer in the store", () => {
+test("what a peer has read before the simulation began has made room for later segments", () => {
   const hasMiddle = (...visits: TitleVisit[]) =>
     new Pasts(planOf(visits)).of(EARLY, 0).store.has(TITLE.fileOf({ rendition: 0, index: 200 }));
   assert.equal(hasMiddle(EARLY), false);

@@ -104,7 +104,7 @@ export class Page {
     };
     host.disk.onRead = (content, piece) => {
       const file = this.#contents.get(content)?.fileOf(piece);
-      if (file) store.touch(file);
+      if (file) store.read(file);
     };
   }
 

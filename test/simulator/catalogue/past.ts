@@ -73,7 +73,7 @@ export class Pasts {
     });
     const own = new Set(loads);
     for (const load of [...loads, ...reads].sort((a, b) => a.at - b.at))
-      before.store[own.has(load) ? "add" : "touch"](title.fileOf(load.segment));
+      before.store[own.has(load) ? "add" : "read"](title.fileOf(load.segment));
     return {
       ...before,
       loaded: loads.map(({ segment }) => segment),
@@ -141,7 +141,7 @@ function playAlike(one: Stay, other: Stay): boolean {
   return renditionOf(one.viewer, ladder) === renditionOf(other.viewer, ladder);
 }
 
-/** From when a later viewer downloads from a source, whose LRU order that refreshes. It prefers the sources nearest to it. */
+/** From when a later viewer downloads from a source. It prefers the sources nearest to it. */
 function readsFrom(reader: Stay, source: Stay, others: readonly Stay[]): number {
   const natOf = ({ host }: Viewer) => host.nat ?? HOST_DEFAULTS.nat;
   const canServe = (other: Stay): boolean =>

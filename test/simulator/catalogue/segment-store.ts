@@ -5,13 +5,13 @@ const BEGINNING_SHARE = 1 / 4;
 const UNREAD_SHARE = 3 / 4;
 
 /**
- * The segments that a browser keeps of titles from a CDN on another origin, with an engine or without. The least recently used are
+ * The segments that a browser keeps of titles from a CDN on another origin, with an engine or without. The least recently played are
  * evicted at the quota, except the first ones that the open page has stored, and the next ones that no peer has read.
  */
 export class SegmentStore {
   onEvicted: ((file: Resource) => void) | undefined;
   readonly #quotaBytes: number;
-  /** The least recently used first. */
+  /** The least recently played first. */
   readonly #files = new Set<Resource>();
   /** For each, whether it stays so after a peer has read it. */
   readonly #spared = new Map<Resource, boolean>();
@@ -27,8 +27,9 @@ export class SegmentStore {
   }
 
   add(file: Resource): void {
-    if (this.has(file)) return this.#use(file);
+    const isStored = this.#files.delete(file);
     this.#files.add(file);
+    if (isStored) return;
     this.#bytes += file.sizeBytes;
     if (this.#sparedBytes + file.sizeBytes <= UNREAD_SHARE * this.#quotaBytes) {
       this.#sparedBytes += file.sizeBytes;
@@ -44,8 +45,7 @@ export class SegmentStore {
   }
 
   /** A peer reads it. */
-  touch(file: Resource): void {
-    this.#use(file);
+  read(file: Resource): void {
     if (this.#spared.get(file) !== false) return;
     this.#spared.delete(file);
     this.#sparedBytes -= file.sizeBytes;
@@ -54,9 +54,5 @@ export class SegmentStore {
   closePage(): void {
     this.#spared.clear();
     this.#sparedBytes = 0;
-  }
-
-  #use(file: Resource): void {
-    if (this.#files.delete(file)) this.#files.add(file);
   }
 }

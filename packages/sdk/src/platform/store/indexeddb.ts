@@ -109,8 +109,9 @@ export class IndexedDbStore implements PieceStore {
   async get(hash: string): Promise<Uint8Array | undefined> {
     const pending = this.#pending.get(hash);
     if (pending) return pending.bytes;
-    this.touch([hash]);
-    this.#records.spared.read(hash);
+    // A segment is used when it is played. Peers' reads would keep what those have already, and evict what they need next.
+    if (hash.startsWith(SEGMENT)) this.#records.spared.read(hash);
+    else this.touch([hash]);
     const held = this.#memory.get(hash);
     if (held || this.#closing) return held;
     return this.#reads.get(hash) ?? this.#read(hash);
