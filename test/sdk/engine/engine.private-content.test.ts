@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
-import { MAX_PRIVATE_RESOURCES } from "#sdk/engine/transfer/transfer.ts";
+import { MAX_BROADCAST_RESOURCES, MAX_PRIVATE_RESOURCES } from "#sdk/engine/transfer/transfer.ts";
 import { CAN_EXPECT_FILES } from "#sdk/protocol/capabilities.ts";
 import { encodeFrame } from "#sdk/protocol/frame.ts";
 import { MAX_LISTED_FILES } from "#sdk/protocol/limits.ts";
@@ -181,6 +181,15 @@ fullTest("sharing continues over more segments than a file list holds, in a wind
     assert.equal(geometry.indices.end - geometry.indices.first, MAX_PRIVATE_RESOURCES);
   assert.ok((one.engine.have(first.content)?.length ?? 0) < MAX_PRIVATE_RESOURCES + 8);
   assert.ok(other.engine.pieceCountOf(one.id, second.content) < MAX_PRIVATE_RESOURCES + 8);
+});
+
+test("a live stream has a smaller window than a title", () => {
+  const viewer = new Visitor(1);
+  const windows = [viewer.opensBroadcast(), viewer.opensTitle()].map((title) => {
+    viewer.learns(title, ...segments(MAX_PRIVATE_RESOURCES + 10, 1));
+    return title.geometry.indices.end - title.geometry.indices.first;
+  });
+  assert.deepEqual(windows, [MAX_BROADCAST_RESOURCES, MAX_PRIVATE_RESOURCES]);
 });
 
 test("a wanted resource is not evicted, and a want for an evicted one fails", () => {

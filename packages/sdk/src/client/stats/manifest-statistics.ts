@@ -40,11 +40,8 @@ type OriginBytes = Readonly<Record<"plainBytes" | "wireBytes", number>>;
 
 interface ResourceState {
   readonly counts: Counts;
-  readonly peers: Map<string, number>;
-  /** What the page has got of each piece since it arrived. */
-  readonly delivered: Map<number, Spans>;
-  /** See `racesPeers`. */
-  readonly raced: Set<number>;
+  /** Bytes by peer id. */
+  readonly peers: Record<string, number>;
   /** Decoded bytes of compressed responses that are counted, and whose pieces have not arrived yet. */
   countedBytes: number;
 }
@@ -58,6 +55,10 @@ export class ManifestStatistics {
   /** The cause of each resource's last origin request. */
   readonly #causes = new Map<number, Cause>();
   readonly #resources = new Map<number, ResourceState>();
+  /** What the page has got of each piece since it arrived. */
+  readonly #delivered = new Map<number, Spans | "whole">();
+  /** Pieces; see `racesPeers`. */
+  readonly #raced = new Set<number>();
 
   constructor(manifest: ManifestIndex, ledger: OriginLedger, hooks: readonly TransferHooks[] = []) {
     this.#hooks = hooks;
@@ -67,8 +68,11 @@ export class ManifestStatistics {
 
   /** Forgets the resources that a live stream has dropped. */
   prune(): void {
+    const { geometry } = this.#manifest;
     for (const map of [this.#resources, this.#causes])
-      for (const index of map.keys()) if (!this.#manifest.geometry.hasResource(index)) map.delete(index);
+      for (const index of map.keys()) if (!geometry.hasResource(index)) map.delete(index);
+    for (const pieces of [this.#delivered, this.#raced])
+      for (const piece of pieces.keys()) if (piece < geometry.first) pieces.delete(piece);
   }
 
   /** The resource's next bytes come from the origin. Returns the reason that they are likely to be counted under. */
@@ -88,7 +92,7 @@ export class ManifestStatistics {
    */
   racesPeers(resource: number, { first, count }: PieceRun): (sentBytes: number) => void {
     const { pieceBytes } = this.#manifest.resource(resource);
-    const { raced } = this.#stateOf(resource);
+    const raced = this.#raced;
     for (let piece = first; piece < first + count; piece++) raced.add(piece);
     return (sentBytes) => {
       for (let piece = first + Math.ceil(sentBytes / pieceBytes); piece < first + count; piece++)
@@ -99,10 +103,10 @@ export class ManifestStatistics {
   /** The origin has sent the whole piece, however little of it the page reads. */
   pieceArrived(arrived: Delivered & { readonly piece: number; readonly isOnPeers?: true }): void {
     const { resource, piece, bytes, source, isOnPeers } = arrived;
-    this.#resources.get(resource)?.delivered.delete(piece);
+    this.#delivered.delete(piece);
     if (source.from !== "origin") return;
     const state = this.#stateOf(resource);
-    state.raced.delete(piece);
+    this.#raced.delete(piece);
     const countedBytes = Math.min(bytes, state.countedBytes);
     state.countedBytes -= countedBytes;
     const cause = this.#causeOf(resource);
@@ -120,19 +124,15 @@ export class ManifestStatistics {
     for (const hook of this.#hooks) hook.onDelivered?.(this.#manifest, { resource, bytes, source });
     const state = this.#stateOf(resource);
     let newBytes = source.from === "store" ? 0 : bytes;
-    if (part && newBytes > 0) {
-      const spans = state.delivered.get(part.piece) ?? new Spans();
-      state.delivered.set(part.piece, spans);
-      newBytes = spans.add(part.start, part.start + bytes);
-    }
+    if (part && newBytes > 0) newBytes = this.#addPart(part, bytes);
     this.#add(state, "storeBytes", bytes - newBytes);
     if (source.from === "origin" && !part)
       this.#addOrigin(state, { plainBytes: bytes, wireBytes: bytes }, this.#causeOf(resource));
     if (source.from !== "peer") return;
-    if (part && state.raced.has(part.piece))
+    if (part && this.#raced.has(part.piece))
       return this.#addOrigin(state, { plainBytes: newBytes, wireBytes: newBytes }, this.#causeOf(resource));
     this.#add(state, "peerBytes", newBytes);
-    state.peers.set(source.peer, (state.peers.get(source.peer) ?? 0) + newBytes);
+    state.peers[source.peer] = (state.peers[source.peer] ?? 0) + newBytes;
   }
 
   /** The browser or a player has loaded these bytes from the origin itself; see `OriginLedger.addReported`. */
@@ -153,6 +153,19 @@ export class ManifestStatistics {
     state.countedBytes += plainBytes;
     if (wireBytes >= 0) this.#addOrigin(state, { plainBytes, wireBytes }, this.#causeOf(resource));
     else this.#noteOrigin(state, { plainBytes, wireBytes: -this.#ledger.takeBack(-wireBytes) });
+  }
+
+  /** Returns how many of these bytes the page had not got yet. */
+  #addPart({ piece, start }: NonNullable<Delivered["part"]>, bytes: number): number {
+    const { geometry } = this.#manifest;
+    const spans = this.#delivered.get(piece) ?? new Spans();
+    if (spans === "whole") return 0;
+    const newBytes = spans.add(start, start + bytes);
+    this.#delivered.set(
+      piece,
+      geometry.has(piece) && spans.size === geometry.length(piece) ? "whole" : spans,
+    );
+    return newBytes;
   }
 
   #causeOf(resource: number): Cause {
@@ -182,7 +195,7 @@ export class ManifestStatistics {
     let state = this.#resources.get(resource);
     if (!state) {
       const counts = { originBytes: 0, peerBytes: 0, storeBytes: 0 };
-      state = { counts, peers: new Map(), delivered: new Map(), raced: new Set(), countedBytes: 0 };
+      state = { counts, peers: {}, countedBytes: 0 };
       this.#resources.set(resource, state);
     }
     return state;
@@ -194,7 +207,7 @@ export class ManifestStatistics {
       path: this.#manifest.nameOf(index),
       sizeBytes: this.#manifest.resource(index).sizeBytes,
       ...counts,
-      peers: Object.fromEntries(peers),
+      peers: { ...peers },
     }));
   }
 }

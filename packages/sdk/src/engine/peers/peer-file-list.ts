@@ -1,7 +1,7 @@
 import { violation } from "../../base/errors.ts";
 import type { ExpectingFrame } from "../../protocol/frames/expecting.ts";
 import type { FetchingFrame } from "../../protocol/frames/fetching.ts";
-import { type FilesFrame, type ListedFile, splitListPiece } from "../../protocol/frames/files.ts";
+import { type FilesFrame, type ListedFile, listPiece, splitListPiece } from "../../protocol/frames/files.ts";
 import type { HaveFrame } from "../../protocol/frames/have.ts";
 import { type InterestedFrame, SPARE_ONLY } from "../../protocol/frames/interested.ts";
 import type { RequestFrame } from "../../protocol/frames/request.ts";
@@ -22,11 +22,9 @@ interface Match extends PieceRun {
 interface Entry extends ListedFile {
   readonly index: number;
   matches: Match[];
-  /** The pieces in its `have` frames, as bitmasks by their group of 32. */
-  pieces?: Map<number, number>;
 }
 
-/** This many such groups are remembered, for files that we learn of later: a full list of 128 pieces each. */
+/** This many groups of 32 pieces are remembered, for files that we learn of later: a full list of 128 pieces each. */
 const MAX_KEPT_GROUPS = 4 * MAX_LISTED_FILES;
 
 /** And this many `expecting` frames: a segment's hashes often come after the frame for it. */
@@ -43,7 +41,8 @@ export class PeerFileList {
   readonly #matched = new Set<number>();
   #entries: Entry[] = [];
   readonly #byProof = new Map<string, Entry>();
-  #keptGroups = 0;
+  /** The list's pieces in the peer's `have` frames, as bitmasks by `groupOf`. */
+  readonly #groups = new Map<number, number>();
   #interest: InterestedFrame | undefined;
   #fetching: FetchingFrame | undefined;
   #expected: ExpectingFrame[] = [];
@@ -99,7 +98,7 @@ export class PeerFileList {
     this.#entries = [];
     this.#matched.clear();
     this.#byProof.clear();
-    this.#keptGroups = 0;
+    this.#groups.clear();
     this.#interest = undefined;
     this.#fetching = undefined;
     this.#expected = [];
@@ -131,12 +130,14 @@ export class PeerFileList {
   }
 
   #keep(piece: number): void {
-    const entry = this.#entryOf(piece);
-    const [, at] = splitListPiece(piece);
-    const bits = entry.pieces?.get(at >> 5);
-    if (bits === undefined && this.#keptGroups++ >= MAX_KEPT_GROUPS) return;
-    entry.pieces ??= new Map();
-    entry.pieces.set(at >> 5, (bits ?? 0) | (1 << (at & 31)));
+    this.#entryOf(piece);
+    const bits = this.#groups.get(groupOf(piece));
+    if (bits === undefined && this.#groups.size >= MAX_KEPT_GROUPS) return;
+    this.#groups.set(groupOf(piece), (bits ?? 0) | bitOf(piece));
+  }
+
+  #has(piece: number): boolean {
+    return ((this.#groups.get(groupOf(piece)) ?? 0) & bitOf(piece)) !== 0;
   }
 
   /** Our resources that the peer wants. */
@@ -177,11 +178,12 @@ export class PeerFileList {
     const { handle, first, count } = match;
     const copies = entry.matches.filter((other) => other.handle === handle);
     if (copies.length >= MAX_COPIES) entry.matches = entry.matches.filter((other) => other !== copies[0]);
-    entry.matches.push(match);
+    // `push` would reserve room for 16 more, for each of thousands of segments.
+    entry.matches = entry.matches.concat(match);
     this.#matched.add(handle);
     const pieces: number[] = [];
     for (let at = 0; at < count; at++)
-      if (entry.whole || (entry.pieces?.get(at >> 5) ?? 0) & (1 << (at & 31))) pieces.push(first + at);
+      if (entry.whole || this.#has(listPiece(entry.index, at))) pieces.push(first + at);
     return pieces;
   }
 
@@ -226,4 +228,12 @@ export class PeerFileList {
       )
       .map((match) => ({ ...match, first: match.first + at, count: Math.min(count, match.count - at) }));
   }
+}
+
+function groupOf(piece: number): number {
+  return Math.floor(piece / 32);
+}
+
+function bitOf(piece: number): number {
+  return 1 << (piece % 32);
 }

@@ -46,8 +46,10 @@ const SILENT_SOURCE_MS = minute;
 /** Peers below this share of the origin's rate save too little to be worth a delay. */
 const MINOR_SHARE = 1 / 10;
 
-/** The sliding window of a private content, in resources. One file list offers all of them. */
-export const MAX_PRIVATE_RESOURCES = 2000;
+/** The sliding window of a private content, in resources: two hours in segments of 4 s. One file list offers all of them. */
+export const MAX_PRIVATE_RESOURCES = 1800;
+/** The same for a live stream, whose old segments are not stored. */
+export const MAX_BROADCAST_RESOURCES = 1000;
 
 /** The transfer of one content: its pieces, its wants and its origin requests. It plans, but never sends anything. */
 export class ContentTransfer implements TransferState {
@@ -178,7 +180,8 @@ export class ContentTransfer implements TransferState {
   get #windowStart(): number {
     const { geometry } = this;
     if (geometry.live) return geometry.end - MAX_LIVE_PIECES;
-    const oldest = geometry.indices.end - MAX_PRIVATE_RESOURCES;
+    const oldest =
+      geometry.indices.end - (geometry.isBroadcast ? MAX_BROADCAST_RESOURCES : MAX_PRIVATE_RESOURCES);
     return geometry.hasResource(oldest) ? geometry.piecesOf(oldest).first : 0;
   }
 

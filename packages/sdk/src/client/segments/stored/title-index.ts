@@ -15,6 +15,8 @@ import { indexKeyOf, type PlacedSegment } from "./placement.ts";
 const MAX_SEGMENTS = 4096;
 /** Memory holds no more of a live stream. */
 const MAX_UNSTORED_SEGMENTS = 1000;
+/** More than a title has renditions. */
+const MAX_FOLDERS = 32;
 /** How long a request waits for the database, and for the comparison of the segment before it. */
 const LOOKUP_MS = second / 4;
 /** After this time the page continues without what earlier pages have stored. */
@@ -64,6 +66,8 @@ export class TitleIndex {
   readonly #entries = new Map<string, IndexedSegment>();
   /** By `scopeOf`. */
   readonly #confirmed = new Set<string>();
+  /** One string for each folder: an entry's own would keep its whole URL in memory. */
+  readonly #folders = new Map<string, string>();
   readonly #serially = sequence();
   readonly #loading: Promise<void> | undefined;
   readonly #releasedUntil: number;
@@ -136,7 +140,10 @@ export class TitleIndex {
       const urlHash = await hashUrl(segment, this.#parts.hasher);
       const known = this.#entries.get(placed.key);
       if (known && !known.isOutdated && !isSameVersion(known, placed)) this.#discard();
-      const loaded = { ...placed, urlHash, viewing: this.#viewing, loadedAt: Date.now() };
+      const folder = this.#folders.get(placed.place.folder) ?? placed.place.folder;
+      dropOldest(this.#folders.set(folder, folder), MAX_FOLDERS);
+      const place = { ...placed.place, folder };
+      const loaded = { ...placed, place, urlHash, viewing: this.#viewing, loadedAt: Date.now() };
       const entry = updatedEntry(known, loaded);
       this.#put(entry);
       this.#confirmed.add(scopeOf(loaded, segment));
