@@ -19,7 +19,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^\?\.(getBattery|charging) in platform\/conditions/, "called with ?."],
   [/^\?\.(trustedTypes|createPolicy) in platform\/trusted-url/, "called with ?."],
   [
-    /^\?\.(rangeStart|rangeEnd|audioTracks|streaming) in video\/players\//,
+    /^\?\.(rangeStart|rangeEnd|audioTracks|streaming|presentationTime) in video\/players\//,
     "members of a player's objects, not of the browser",
   ],
   [

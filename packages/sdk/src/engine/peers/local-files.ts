@@ -51,12 +51,14 @@ export class LocalFiles {
     return this.#byLocator.get(locator) ?? [];
   }
 
-  /** The resources of which we offer anything, largest first. */
+  /** The resources of which we offer anything, largest first, or a title's latest first. */
   offered(): number[] {
     const { geometry } = this;
     const resources = new Set<number>();
     for (const piece of this.#offered() ?? [])
       if (geometry.has(piece)) resources.add(geometry.resourceOf(piece));
+    // A long list takes two frames, and a peer falls back to the origin for a segment that the first one lacks.
+    if (geometry.isPrivate) return [...resources].reverse();
     return [...resources].sort((a, b) => geometry.resource(b).sizeBytes - geometry.resource(a).sizeBytes);
   }
 

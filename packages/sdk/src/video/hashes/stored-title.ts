@@ -14,8 +14,8 @@ import { EarlierTracks } from "./earlier-tracks.ts";
 import type { ListedSegments } from "./listed-segments.ts";
 import type { StreamParts } from "./stream-parts.ts";
 
-/** Of a track that earlier pages have loaded, the latest are offered to peers. The engine holds 2,000 segments of a title. */
-const MAX_EARLIER = 1800;
+/** Of a track that earlier pages have loaded, the latest are offered to peers. The engine holds 1,800 segments of a title. */
+const MAX_EARLIER = 1600;
 
 interface StoredTitleParts extends StreamParts, Pick<SegmentWriter, "names"> {
   readonly segments: Pick<ListedSegments, "keep">;
