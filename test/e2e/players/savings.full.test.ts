@@ -134,16 +134,16 @@ test("a lone viewer's segments are seeded with a published manifest too", async 
   await assertSaved(stage, manifest);
 });
 
-test("a lone viewer stores nothing of a short visit, and of a long one no more than half of its quota", async (t) => {
+test("a lone viewer stores nothing of a short visit, and goes on storing a long one beyond its quota", async (t) => {
   const { visit, play } = await openMappedStage(t, video(20));
   const viewer = await visit(`data-quota-bytes="${8 * SIZE}"`);
   await play(viewer, upTo(12));
   assert.deepEqual(await viewer.page.evaluate("indexedDB.databases()"), []);
   await play(viewer, upTo(20).slice(12));
-  await waitFor(async () => (await indexEntries(viewer)).length >= 4);
+  await waitFor(async () => (await indexEntries(viewer)).length >= 20);
   assert.deepEqual(
-    (await indexEntries(viewer)).map(({ place }) => place.file),
-    ["0.ts", "1.ts", "2.ts", "3.ts"],
+    new Set((await indexEntries(viewer)).map(({ place }) => place.file)),
+    new Set(upTo(20).map((number) => `${number}.ts`)),
   );
 });
 
