@@ -101,7 +101,7 @@ function byFile(declarations: Named[]): string[] {
     ]);
   }
   return [
-    "For implementers of the docs/protocol.md, by source file:",
+    "For implementers of the contributing/protocol/README.md, by source file:",
     ...Array.from(files, ([file, names]) =>
       item(`[${file.slice(SDK.length + 1, -3)}](../../${file})`, names.join(", ")),
     ),

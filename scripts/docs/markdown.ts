@@ -1,3 +1,5 @@
+import { posix } from "node:path";
+
 export function code(text: string): string {
   return text.includes("`") ? `\`\` ${text} \`\`` : `\`${text}\``;
 }
@@ -27,8 +29,8 @@ export function page(blocks: readonly string[]): string {
 }
 
 function withLinks(text: string): string {
-  return text.replace(/\bdocs\/([\w/-]+)\.md(#[\w-]+)?/g, (_, path: string, anchor = "") => {
-    const target = `../${path}.md${anchor}`.replace("../reference/", "");
-    return `[${(anchor.slice(1) || path).replace(/.*\//, "").replaceAll("-", " ")}](${target})`;
+  return text.replace(/\b((?:docs|contributing)\/[\w/-]+)\.md(#[\w-]+)?/g, (_, path: string, anchor = "") => {
+    const name = anchor.slice(1) || posix.basename(path.replace(/\/README$/, ""));
+    return `[${name.replaceAll("-", " ")}](${posix.relative("docs/reference", path)}.md${anchor})`;
   });
 }

@@ -13,6 +13,7 @@ const FOLDERS = [
   "demo/src",
   "demo/server",
   "bench",
+  "contributing",
   "docs",
   "scripts",
   "test",

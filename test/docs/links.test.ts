@@ -13,7 +13,7 @@ const files = git("ls-files", "--cached", "--others", "--exclude-standard", "-z"
 const paths = new Set(files.flatMap(withFolders));
 const pages = new Map(files.filter((file) => file.endsWith(".md")).map((file) => [file, readPage(file)]));
 const NAMED_PAGE =
-  /\b((docs|bench|test|examples|packages)\/[\w/-]+|README|CONTRIBUTING|CHANGELOG)\.md(#[\w-]+)?/g;
+  /\b((docs|contributing|bench|test|examples|packages)\/[\w/-]+|README|CONTRIBUTING|CHANGELOG)\.md(#[\w-]+)?/g;
 
 test("every link in the documentation leads to something that is there", () => {
   assert.ok(pages.has("README.md"), "Which files there are, git knows: this is no checkout.");
@@ -34,7 +34,8 @@ test("every path that the documentation names is there, or is made by the build"
 
 test("every source file that the page on the architecture names is there", () => {
   const roots = ["packages/sdk/src", "packages/signaling/src"];
-  const named = pages.get("docs/architecture.md")?.code.filter((word) => /^[\w./-]+\.ts$/.test(word)) ?? [];
+  const named =
+    pages.get("contributing/architecture.md")?.code.filter((word) => /^[\w./-]+\.ts$/.test(word)) ?? [];
   assert.ok(named.length > 10);
   const missing = named.filter((name) => !roots.some((root) => paths.has(posix.join(root, name))));
   assert.deepEqual(missing, []);
@@ -122,7 +123,7 @@ function leadsSomewhere(from: string, link: string): boolean {
 function namedPaths(code: readonly string[]): string[] {
   const words = code.flatMap((text) => text.split(/\s+/));
   return words
-    .filter((word) => /^(packages|docs|test|scripts|bench|demo)\/[\w@./-]+$/.test(word))
+    .filter((word) => /^(packages|docs|contributing|test|scripts|bench|demo)\/[\w@./-]+$/.test(word))
     .filter((word) => !/\/[A-Z]+\.(?!md$)/.test(word))
     .map((word) => word.replace(/\/$/, ""));
 }

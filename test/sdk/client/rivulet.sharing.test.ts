@@ -10,7 +10,7 @@ import { openVirtualSite } from "../../support/client/virtual-site.ts";
 
 const PATIENT = { options: { patienceMs: 60_000, minBytesPerSecond: 1 } };
 
-/** The first byte of a chunk frame; see docs/protocol/peers.md. */
+/** The first byte of a chunk frame; see contributing/protocol/peers.md. */
 const CHUNK_CODE = 0x0a;
 
 test("the second visitor gets from the first what the first got from the origin", async (t) => {

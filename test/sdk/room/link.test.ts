@@ -41,7 +41,7 @@ test("a link that is cut off or has one wrong character is refused, and so is a 
   });
 });
 
-test("the keys are derived as docs/protocol/room.md says, and a signature counts in one room only", async () => {
+test("the keys are derived as contributing/protocol/room.md says, and a signature counts in one room only", async () => {
   const hkdf = (purpose: string) => Buffer.from(hkdfSync("sha256", token, "rivulet room 1", purpose, 32));
   const keys = await createRoomKeys(token);
   const message = Buffer.from("message");

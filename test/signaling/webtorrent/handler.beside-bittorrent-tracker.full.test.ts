@@ -17,7 +17,7 @@ const theirTracker = async () => {
 
 webTorrentTrackerContract("bittorrent-tracker", theirTracker);
 
-/** Differences that are meant: docs/protocol/webtorrent.md lists them. */
+/** Differences that are meant: contributing/protocol/webtorrent.md lists them. */
 const differs = (
   title: string,
   play: (arrive: Arrive) => Promise<unknown>,

@@ -3,7 +3,7 @@
  * hash, and fall back to the origin. `new Rivulet({ signal })` starts it; its `fetch` replaces the global one.
  *
  * This entry is one file, for bundlers that cannot split their output. `@rivulet/sdk/lazy` loads the engine on demand.
- * docs/architecture.md explains the folders.
+ * contributing/architecture.md explains the folders.
  *
  * @packageDocumentation
  */

@@ -21,7 +21,7 @@ import {
 } from "./frames/wire.ts";
 
 /*
- * The frames of the overlay, a DHT (docs/protocol/network.md). Node ids and keys have 16 bytes, as peer ids do.
+ * The frames of the overlay, a DHT (contributing/protocol/network.md). Node ids and keys have 16 bytes, as peer ids do.
  * A list is a count (1) and its items; a string is a length (2) and UTF-8.
  *
  *   neighbours  0x20  member (1) | node ids

@@ -19,7 +19,7 @@ import {
 import { PUBLIC_KEY_BYTES } from "../protocol/handshake.ts";
 import type { MemberId } from "./api.ts";
 
-/** The keys of one visit to a room. docs/protocol/room.md describes what is derived from what. */
+/** The keys of one visit to a room. contributing/protocol/room.md describes what is derived from what. */
 export interface RoomKeys {
   /** The id under which members announce themselves: all that the signaling server learns about the room. */
   readonly content: ContentId;

@@ -32,7 +32,7 @@ export interface RivuletParts extends SessionParts {
 /** The connection that a message arrived on. */
 type Sender = Session & Omit<Client, "peer">;
 
-/** Rivulet's own protocol: `hello`, `announce`, `introduce`. See docs/protocol/signaling.md. */
+/** Rivulet's own protocol: `hello`, `announce`, `introduce`. See contributing/protocol/signaling.md. */
 export class RivuletHandler implements ProtocolHandler {
   readonly #parts: RivuletParts;
   /** Connections that reported unreachable peers: each counts once. */

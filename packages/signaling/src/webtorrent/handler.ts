@@ -32,7 +32,7 @@ const NOT_ALLOWED: Refusal = {
   message: "The token does not allow this info hash.",
 };
 
-/** The WebTorrent tracker protocol over WebSocket. See docs/protocol/webtorrent.md. */
+/** The WebTorrent tracker protocol over WebSocket. See contributing/protocol/webtorrent.md. */
 export class WebTorrentHandler implements ProtocolHandler {
   readonly #parts: TrackerParts;
   readonly #intervalSeconds: number;

@@ -53,7 +53,7 @@ const VECTORS: [Frame, string][] = [
 ];
 
 for (const [frame, spaced] of VECTORS)
-  test(`${frame.type} has the bytes of docs/protocol/room.md, and is refused when cut off`, () => {
+  test(`${frame.type} has the bytes of contributing/protocol/room.md, and is refused when cut off`, () => {
     const hex = spaced.replaceAll(" ", "");
     assert.equal(toHex(writeFrame(frame)), hex);
     assert.deepEqual(readFrames(fromHex(hex + hex)), [frame, frame]);

@@ -90,7 +90,7 @@ test("the id of a share depends on the link alone, and the proofs also on the pa
   assert.notDeepEqual(await one.prove(message), await other.prove(message));
 });
 
-test("the keys are derived as docs/protocol/share.md says", async () => {
+test("the keys are derived as contributing/protocol/share.md says", async () => {
   const { createHmac, hkdfSync, pbkdf2Sync } = await import("node:crypto");
   const link = Buffer.concat([secret, keyPrint]);
   const hkdf = (from: Uint8Array, purpose: string) =>

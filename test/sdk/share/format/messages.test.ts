@@ -10,7 +10,7 @@ import {
 
 const fill = (length: number, value: number) => new Uint8Array(length).fill(value);
 
-/** The bytes of each message, as in docs/protocol/share.md. */
+/** The bytes of each message, as in contributing/protocol/share.md. */
 const VECTORS: readonly (readonly [string, ShareMessage])[] = [
   [`8001${"11".repeat(32)}`, { type: "greeting", version: 1, nonce: fill(32, 0x11) }],
   [`81${"22".repeat(32)}${"33".repeat(32)}`, { type: "proof", knows: fill(32, 0x22), bound: fill(32, 0x33) }],

@@ -53,7 +53,7 @@ const MAX_EARLY_FRAMES = 64;
 
 /**
  * A connection that passes nothing on, in either direction, before both ends have proved that they know the secret URL, and
- * that there is no man in the middle. The messages and the threats are described in docs/protocol/share.md.
+ * that there is no man in the middle. The messages and the threats are described in contributing/protocol/share.md.
  */
 export class SecureConnection implements Connection {
   readonly peer: Connection["peer"];

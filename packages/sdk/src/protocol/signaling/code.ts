@@ -18,7 +18,7 @@ import {
  *   { "type": "code-opened", "number": 1..999999999, "expiresInMs": 1..86400000 }
  *   { "type": "code-data", "data": <base64url> }
  *
- * The server pairs a number's sender with its first guess, and relays their `data`. See docs/protocol/code.md.
+ * The server pairs a number's sender with its first guess, and relays their `data`. See contributing/protocol/code.md.
  */
 export type CodeClientMessage =
   /** `number`: the one that this peer had before it lost its connection. */

@@ -5,7 +5,7 @@ import { utf8 } from "../../platform/secure/keys.ts";
 import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
 
 /*
- * What members send each other after the handshake; docs/protocol/room.md says what it means. One message of a channel
+ * What members send each other after the handshake; contributing/protocol/room.md says what it means. One message of a channel
  * holds one or more frames:
  *
  *   type (1) | length of the fields (2) | the fields, in the order below

@@ -16,7 +16,7 @@ import { SCALAR_SEED_BYTES, type Spake2, scalarOf, startSpake2 } from "./spake2.
  *   cA                        ->
  *                             <-    cB | AES-GCM(link), or nothing if cA is wrong
  *
- * The receiver confirms first, so nobody can test a guess without the sender seeing it. See docs/protocol/code.md.
+ * The receiver confirms first, so nobody can test a guess without the sender seeing it. See contributing/protocol/code.md.
  */
 
 /** The way to a code's other end. */

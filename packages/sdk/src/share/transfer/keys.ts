@@ -14,7 +14,7 @@ import {
 import type { ShareToken } from "../format/link.ts";
 
 /*
- * The keys of a share, made with Web Crypto. docs/protocol/share.md describes what is derived from what.
+ * The keys of a share, made with Web Crypto. contributing/protocol/share.md describes what is derived from what.
  */
 
 /** What is derived from a share URL and its password. */

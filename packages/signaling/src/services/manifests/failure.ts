@@ -17,7 +17,7 @@ const STATUSES = {
   "resource-origin-not-allowed": 403, // The file's origin is not allowed. Add it to `origins`.
   "resource-excluded": 403, // `manifestExclude` names the playlist or segment. Ignore it.
   "links-missing": 404, // The requested chain entries have expired. Ignore it: the page reloads the manifest.
-  "query-malformed": 400, // A parameter or the body is invalid. See docs/protocol/segments.md.
+  "query-malformed": 400, // A parameter or the body is invalid. See contributing/protocol/segments.md.
   "segment-unknown": 404, // The server's playlist lacks it. Set `manifestIgnoreQuery` or `manifestIgnorePath`.
   // access control
   "token-missing": 401, // `manifestRequireToken` is set, and there is no token. Set the page's `token` and `authHeaders`.
