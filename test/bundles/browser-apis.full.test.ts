@@ -35,7 +35,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     "without OPFS a share is received in memory",
   ],
   [
-    /^FileSystem\w+\.\w+ in share\/(browser\/(save-into|selected-files)|element\/(sender\/(folder-files|staged-items)|receiver\/save-view))/,
+    /^FileSystem\w+\.\w+ in share\/(browser\/(save-into|selected-files)|element\/receiver\/save-view)/,
     "only on handles that this browser made",
   ],
   [

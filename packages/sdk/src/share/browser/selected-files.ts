@@ -85,15 +85,16 @@ export async function droppedFiles(dropped: DataTransfer): Promise<SelectedFiles
 type DroppedItem = DataTransferItem & { getAsFileSystemHandle?(): Promise<Handle | null> };
 
 async function readItem(item: DroppedItem): Promise<Handle | File | null> {
-  // All three before the first `await`: afterwards the item is empty.
+  // All before the first `await`: afterwards the item is empty.
   const file = item.getAsFile();
   const entry = item.webkitGetAsEntry();
-  // A permissions policy can forbid handles; the entry still works then.
+  // Chromium's directory handles silently skip names such as `What now?.pdf` and `~draft.txt`; its entries list them.
+  if (entry) return handleOf(entry);
+  // A permissions policy can forbid handles.
   const handle = await item.getAsFileSystemHandle?.().catch(() => null);
-  return handle ?? (entry ? handleOf(entry) : file);
+  return handle ?? file;
 }
 
-/** For browsers without handles of dropped files. */
 function handleOf(entry: FileSystemEntry): Handle {
   const { name } = entry;
   if (entry.isDirectory)

@@ -15,6 +15,13 @@ export const DEFAULT_TEXTS = {
   "choose.addFolder": "Add a folder",
   "choose.remove": "Remove {name}",
   "choose.added": { one: "{count} item to send.", other: "{count} items to send." },
+  "choose.emptyFolder": "empty folder",
+  "choose.leftOut": {
+    one: "{count} item cannot be read, and will not be sent",
+    other: "{count} items cannot be read, and will not be sent",
+  },
+  "choose.filesOnly": "The folder picker skips empty folders. To send them too, drop the folder here.",
+  "choose.noFiles": "Add at least one file.",
   "choose.submit": "Create the link",
   "choose.submitting": "Reading the files…",
 

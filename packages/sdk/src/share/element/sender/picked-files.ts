@@ -1,5 +1,5 @@
 import { html } from "../../../platform/dom.ts";
-import type { Shareable } from "../../browser/api.ts";
+import type { Chosen } from "./staged-items.ts";
 
 /** Where the browser has it: Chromium. */
 interface FolderPicker {
@@ -25,35 +25,30 @@ export async function pickFolder(mode: "read" | "readwrite"): Promise<FileSystem
   }
 }
 
-/** Has the person choose files; none when they chose none. */
-export function pickFiles(): Promise<Shareable[]> {
-  return pickWith(html("input", { type: "file", multiple: "" }));
+/** Has the person choose files; undefined when they chose none. `parent` holds the `<input>` meanwhile. */
+export function pickFiles(parent: Element): Promise<Chosen | undefined> {
+  return pickWith(html("input", { type: "file", multiple: "" }), parent);
 }
 
-/** The same for a folder with all that is in it. */
-export async function pickFolderToSend(): Promise<Shareable[]> {
-  if (hasFolderPicker()) {
-    const folder = await pickFolder("read");
-    return folder ? [folder] : [];
-  }
-  return pickWith(html("input", { type: "file", webkitdirectory: "" }));
+/** The same for a folder. `showDirectoryPicker` would list empty folders, but silently skips files such as `What now?.pdf`. */
+export async function pickFolderToSend(parent: Element): Promise<Chosen | undefined> {
+  const files = await pickWith(html("input", { type: "file", webkitdirectory: "" }), parent);
+  return files && Object.assign(files, { isFilesOnly: true });
 }
 
-function pickWith(input: HTMLInputElement): Promise<Shareable[]> {
+function pickWith(input: HTMLInputElement, parent: Element): Promise<File[] | undefined> {
   return new Promise((resolve) => {
     // It must be on the page for as long as the choice takes: some browsers forget one that is not.
     input.hidden = true;
-    document.body.append(input);
-    const settle = (): void => {
+    parent.append(input);
+    const settle = ({ type }: Event): void => {
       input.remove();
-      resolve(
-        Array.from(input.files ?? [], (file) =>
-          file.webkitRelativePath === "" ? file : { file, path: file.webkitRelativePath },
-        ),
-      );
+      resolve(type === "change" ? Array.from(input.files ?? []) : undefined);
     };
     input.addEventListener("change", settle);
     input.addEventListener("cancel", settle);
+    // The page has seen the click on the button already.
+    input.addEventListener("click", (event) => event.stopPropagation());
     input.click();
   });
 }

@@ -1,12 +1,11 @@
 import { html } from "../../../platform/dom.ts";
-import type { Shareable } from "../../browser/api.ts";
 import { TroubleList } from "../parts/trouble-list.ts";
 import { serverTroubleOf, troubleNamed, troubleOf } from "../parts/trouble-words.ts";
 import { codeForm } from "../receiver/code-form.ts";
 import type { Screen, ScreenContext } from "../sharing.ts";
 import { watchDrops } from "./drop-target.ts";
 import { pickFiles, pickFolderToSend } from "./picked-files.ts";
-import { addItems, type StagedItem, stage } from "./staged-items.ts";
+import { addItems, type Chosen, type StagedItem, selectionOf, stage } from "./staged-items.ts";
 import { StagingView } from "./staging-view.ts";
 import { Upload } from "./upload.ts";
 
@@ -25,8 +24,8 @@ export class Sender implements Screen {
     this.#context = context;
     this.#troubles = new TroubleList(text("common.dismiss"));
     this.#staging = new StagingView(text, {
-      addFiles: () => this.#add(pickFiles()),
-      addFolder: () => this.#add(pickFolderToSend()),
+      addFiles: () => this.#add(pickFiles(this.#staging.element)),
+      addFolder: () => this.#add(pickFolderToSend(this.#staging.element)),
       remove: (item) => this.#remove(item),
       send: (password) => void this.#send(password),
     });
@@ -69,11 +68,11 @@ export class Sender implements Screen {
     this.#context.root.replaceChildren(html("div", { class: "share-start" }, html("slot"), column));
   }
 
-  async #add(chosen: Promise<readonly Shareable[]>): Promise<void> {
+  async #add(chosen: Promise<Chosen | undefined>): Promise<void> {
     const { text, announcer } = this.#context;
     try {
       const found = await chosen;
-      if (found.length === 0) return;
+      if (!found) return;
       this.#staging.setReading(true);
       const added = await stage(found);
       if (this.#state !== "choosing") return;
@@ -101,10 +100,7 @@ export class Sender implements Screen {
     this.#staging.setBusy(true);
     try {
       const options = { ...(await settings()), ...(password !== undefined && { password }) };
-      const share = await sharing.share(
-        items.flatMap((item) => item.files),
-        options,
-      );
+      const share = await sharing.share(selectionOf(items), options);
       if (this.#stopped.signal.aborted) return await share.stop();
       this.#state = new Upload(this.#context, {
         share,

@@ -8,6 +8,7 @@ import { ICON, icon } from "../parts/icon.ts";
 import { PasswordField } from "../parts/password-field.ts";
 import { streamsPicture } from "../parts/streams-picture.ts";
 import type { Translate } from "../texts.ts";
+import { leftOutNotes } from "./left-out-view.ts";
 import { type StagedItem, totalOf } from "./staged-items.ts";
 
 /** More are counted, not listed. */
@@ -27,6 +28,7 @@ export class StagingView {
   readonly #actions: StagingActions;
   readonly #list = html("ul", { class: "staged" });
   readonly #total = html("p", { class: "total" });
+  readonly #notes = html("div", { class: "notes", role: "status" });
   readonly #send: HTMLButtonElement;
   readonly #wantsPassword = html("input", { type: "checkbox", id: "wants-password" });
   readonly #password: PasswordField;
@@ -67,7 +69,16 @@ export class StagingView {
       button(text("choose.addFolder"), { icon: ICON.plus }, addFolder),
     );
     this.#wantsPassword.addEventListener("change", () => this.#showPassword(true));
-    this.#full = html("div", { class: "full" }, this.#list, this.#total, add, this.#options(), this.#send);
+    this.#full = html(
+      "div",
+      { class: "full" },
+      this.#list,
+      this.#total,
+      this.#notes,
+      add,
+      this.#options(),
+      this.#send,
+    );
     this.#showPassword(false);
   }
 
@@ -82,6 +93,8 @@ export class StagingView {
       this.#list.append(html("li", { class: "more" }, this.#text("common.more", { count: unlisted })));
     const { fileCount, sizeBytes } = totalOf(items);
     setText(this.#total, formatFiles(this.#text, fileCount, sizeBytes));
+    this.#notes.replaceChildren(...leftOutNotes(this.#text, items));
+    this.#send.disabled = fileCount === 0;
     // What comes next is one key away.
     if (wasEmpty) this.#send.focus({ preventScroll: true });
   }
@@ -120,19 +133,22 @@ export class StagingView {
     this.#password.focus();
   }
 
+  #detail({ kind, name, files, folders, sizeBytes }: StagedItem): string {
+    if (folders[0] === name) return this.#text("choose.emptyFolder");
+    const isOneFile = kind === "file" && files.length > 0;
+    return isOneFile ? formatBytes(sizeBytes) : formatFiles(this.#text, files.length, sizeBytes);
+  }
+
   #item(item: StagedItem): HTMLElement {
-    const { kind, files, sizeBytes } = item;
-    const detail =
-      kind === "file" ? formatBytes(sizeBytes) : formatFiles(this.#text, files.length, sizeBytes);
     const remove = iconButton(this.#text("choose.remove", { name: shownName(item.name) }), ICON.cross, () =>
       this.#actions.remove(item),
     );
     return html(
       "li",
       {},
-      icon(ICON[kind]),
+      icon(ICON[item.kind]),
       nameElement(item.name),
-      html("span", { class: "size" }, detail),
+      html("span", { class: "size" }, this.#detail(item)),
       remove,
     );
   }

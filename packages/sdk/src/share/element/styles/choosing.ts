@@ -109,6 +109,42 @@ export const CHOOSING = `
   font-variant-numeric: tabular-nums;
 }
 
+.notes {
+  display: grid;
+  gap: 10px;
+}
+
+.notes:empty {
+  display: none;
+}
+
+.left-out {
+  display: grid;
+  grid-template-columns: auto minmax(0, 1fr);
+  gap: 12px;
+  padding: 11px 14px;
+  border: 1px solid var(--_warn-line);
+  border-radius: calc(var(--_radius) * 0.75);
+  background: var(--_warn-back);
+  font-size: 0.92em;
+}
+
+.left-out > .icon {
+  margin-block-start: 2px;
+}
+
+.left-out strong {
+  font-weight: 600;
+}
+
+.left-out ul {
+  max-block-size: 8.25em;
+  margin-block-start: 4px;
+  overflow-y: auto;
+  overflow-wrap: anywhere;
+  scrollbar-width: thin;
+}
+
 .full .buttons .button {
   flex: 1 1 auto;
   padding-inline: 11px;
