@@ -109,7 +109,7 @@ test("a wrong password is asked for again, but not for that of somebody else", a
     window.fakeShare?.become({ state: "receiving", peers: [{ id: "a", complete: 1, ...rates }] });
     window.fakeShare?.complain("password-wrong", "The two ends have different passwords.");
   });
-  await says(visitor, "Sender");
+  await says(visitor, "Source");
   assert.equal(await visitor.page.$(">>> #password"), null);
   assert.deepEqual(visitor.errors, []);
 });
@@ -257,13 +257,13 @@ test("the page's own anchors leave a transfer alone, and removing the element en
   assert.equal(await visitor.page.title(), "Share files · Rivulet");
 });
 
-fullTest("files that the page's own drop zone takes are not added to the share", async () => {
+fullTest("files that the page's own content in the element takes are not added to the share", async () => {
   const visitor = await demo.open("/share.html");
   await visitor.page.waitForSelector(">>> .staging", { visible: true });
-  await visitor.page.evaluate(() => {
-    document.body.addEventListener("drop", (event) => event.preventDefault(), { once: true });
-  });
-  await drop(visitor, ["avatar.png"]);
+  await visitor.page.$eval(".intro", (own) =>
+    own.addEventListener("drop", (event) => event.preventDefault()),
+  );
+  await drop(visitor, ["avatar.png"], ".intro");
   await drop(visitor, ["notes.txt"]);
   await says(visitor, "notes.txt");
   assert.doesNotMatch(await visitor.text(">>> .staged"), /avatar/);

@@ -5,6 +5,7 @@ import { type TestContext, test } from "node:test";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { typeIn } from "#test/support/project.ts";
+import { click, createLink, shows } from "#test/support/share/element-page.ts";
 import { root } from "../../scripts/root.mjs";
 import { openHoldingProxy } from "./support/holding-proxy.ts";
 import { keepRunning, visit } from "./support/running.ts";
@@ -51,6 +52,23 @@ for (const name of ["hls", "react", "vue"])
     await page.waitForFunction(SAYS_THAT_PEERS_GAVE);
   });
 
+test("the example react-share sends a note from a dialog, across routes, to a visitor whose dialog opens", async (t) => {
+  const { url, start } = await copyExamples(t);
+  await start("react-share");
+  const sender = await visit(t, `${url}?session=abc#/notes`);
+  await sender.page.locator("::-p-text(Send this note)").click();
+  const link = await createLink(sender.page);
+  assert.match(link, new RegExp(`^${url}#/\\?share=[\\w-]{44}$`));
+  for (const label of ["Close", "Home"]) await sender.page.locator(`::-p-text(${label})`).click();
+  await sender.page.waitForSelector("::-p-text(Files: sending)");
+
+  const receiver = await visit(t, link);
+  await shows(receiver.page, /Receive note\.txt\?/);
+  await click(receiver.page, "Accept");
+  await receiver.page.waitForSelector("::-p-text(Files: received)");
+  assert.deepEqual([...sender.complaints(), ...receiver.complaints()], []);
+});
+
 test("the example plain starts with npm start", async (t) => {
   const { url, proxy, start } = await copyExamples(t);
   await start("plain");
@@ -77,7 +95,7 @@ test("the example plain starts with npm start", async (t) => {
 });
 
 /** The server's example sets up four containers. */
-const MOST_LINES = { plain: 60, hls: 60, react: 60, vue: 60, bot: 60, server: 70 };
+const MOST_LINES = { plain: 60, hls: 60, react: 60, "react-share": 130, vue: 60, bot: 60, server: 70 };
 
 test("each example is short, besides the files that the manual prints", (t) => {
   for (const [name, most] of Object.entries(MOST_LINES)) {

@@ -27,7 +27,7 @@ import {
 
 const video = pageElement<HTMLVideoElement>("#video");
 const announcer = new Announcer();
-const troubles = new TroubleList("Dismiss");
+const troubles = new TroubleList(() => "Dismiss");
 const palette = new Palette();
 
 /** Without an invite URL, the page creates a room. */

@@ -13,7 +13,7 @@ const CAMERA = { facingMode: "user", width: 480, height: 360, frameRate: 24 };
 export class Devices {
   readonly #call: Call;
   readonly #face: Face;
-  readonly #troubles = new TroubleList("Dismiss");
+  readonly #troubles = new TroubleList(() => "Dismiss");
   readonly #buttons = {
     audio: iconButton("", ICON.microphoneOff, () => void this.#toggle("audio")),
     video: iconButton("", ICON.cameraOff, () => void this.#toggle("video")),

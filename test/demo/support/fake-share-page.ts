@@ -80,13 +80,17 @@ export async function openFakeSender(demo: FakeDemo): Promise<DemoPage> {
   return visitor;
 }
 
-/** Drops files of that name on the page; false when the browser is left to open them in its place. */
-export function drop({ page }: DemoPage, names: readonly string[]): Promise<boolean> {
-  return page.evaluate((names) => {
-    const dataTransfer = new DataTransfer();
-    for (const name of names) dataTransfer.items.add(new File(["12345"], name));
-    const options = { dataTransfer, bubbles: true, cancelable: true };
-    const events = ["dragenter", "dragover", "drop"].map((type) => new DragEvent(type, options));
-    return events.every((event) => !document.body.dispatchEvent(event));
-  }, names);
+/** Drops files of that name, by default on the element; false when the browser is left to open them. */
+export function drop({ page }: DemoPage, names: readonly string[], on = ">>> .root h2"): Promise<boolean> {
+  return page.$eval(
+    on,
+    (target, names) => {
+      const dataTransfer = new DataTransfer();
+      for (const name of names) dataTransfer.items.add(new File(["12345"], name));
+      const options = { dataTransfer, bubbles: true, composed: true, cancelable: true };
+      const events = ["dragenter", "dragover", "drop"].map((type) => new DragEvent(type, options));
+      return events.every((event) => !target.dispatchEvent(event));
+    },
+    names,
+  );
 }

@@ -31,11 +31,13 @@ async function send(t: TestContext, url: string) {
 
 test("a receiver sees name and size, declines, then accepts, and gets the file under its own name", async (t) => {
   const { url } = await site(t);
-  const sender = await send(t, url);
+  const sender = await send(t, `${url}?session=abc123`);
+  assert.equal(sender.link.split("#")[0], url);
   assert.equal(decodeQR(await qrBitmap(sender.page)), sender.link);
   // The link is pasted into a tab that is already open.
   const { page, errors, downloads } = await visit(t, url);
   await shows(page, /Choose files/);
+  await page.evaluate(`ends = []; addEventListener("rivulet-end", ({ detail }) => ends.push(detail.reason))`);
   await page.goto(sender.link);
   await shows(page, /Receive Urlaub Zürich 1\.bin\?.*150 kB/s);
   await shows(sender.page, /Waiting for the receiver to start/);
@@ -46,8 +48,12 @@ test("a receiver sees name and size, declines, then accepts, and gets the file u
   await click(page, "Open the link again");
   await click(page, "Accept");
   assert.deepEqual(await downloaded(downloads, NAME, BYTES.length), BYTES);
-  await shows(page, /All here.*Sender/s);
-  await shows(sender.page, /They have everything\s+150 kB sent/);
+  await shows(page, /All here.*Source/s);
+  assert.doesNotMatch(
+    await shows(sender.page, /They have everything\s+150 kB sent/),
+    /left without|receiving/,
+  );
+  assert.deepEqual(await page.evaluate("ends"), ["declined", "complete"]);
 
   await click(page, "Delete from this browser");
   await click(page, "Delete");
@@ -56,7 +62,8 @@ test("a receiver sees name and size, declines, then accepts, and gets the file u
 });
 
 test("the element has the page's font, colours and texts, and none of its other styles", async (t) => {
-  const css = `body { font-family: monospace; --rivulet-accent: rgb(120, 0, 200) } button, .button { display: none }`;
+  const css = `body { font-family: monospace; --rivulet-accent: rgb(120, 0, 200) } button, .button { display: none }
+    rivulet-share::part(button primary) { border-radius: 3px }`;
   const texts = JSON.stringify({ "choose.files": "<b>Dateien</b>" });
   const { url } = await site(t, {
     css,
@@ -65,10 +72,10 @@ test("the element has the page's font, colours and texts, and none of its other 
   const { page, errors } = await visit(t, `${url}#own`);
   await shows(page, /<b>Dateien<\/b>\s+Choose a folder/);
   const look = await page.$eval(">>> .primary", (button) => {
-    const { fontFamily, backgroundColor } = getComputedStyle(button);
-    return [fontFamily, backgroundColor, document.querySelector("#own")?.checkVisibility()];
+    const { fontFamily, backgroundColor, borderRadius } = getComputedStyle(button);
+    return [fontFamily, backgroundColor, borderRadius, document.querySelector("#own")?.checkVisibility()];
   });
-  assert.deepEqual(look, ["monospace", "rgb(120, 0, 200)", true]);
+  assert.deepEqual(look, ["monospace", "rgb(120, 0, 200)", "3px", true]);
   assert.deepEqual(errors, []);
 });
 

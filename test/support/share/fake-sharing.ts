@@ -118,8 +118,12 @@ export function fakeSharing(opened: (share: FakeShare, password: string | undefi
       return [...files];
     },
     readShareLink(text) {
-      const token = text.split("#")[1] ?? "";
-      if (token.length < 10) throw new RivuletError("bad-link", "The link is not complete.");
+      const token =
+        text
+          .split(/#|share=/)
+          .slice(1)
+          .at(-1) ?? "";
+      if (!/^[\w-]{10,}$/.test(token)) throw new RivuletError("bad-link", "The link is not complete.");
       return { token, needsPassword: token.startsWith("P") };
     },
   };

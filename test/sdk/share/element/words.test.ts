@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { unreachable } from "#sdk/platform/secure/connection.ts";
 import { DEFAULT_TEXTS } from "#sdk/share/element/default-texts.ts";
-import { formatRate, formatRemaining, ratioOf } from "#sdk/share/element/format.ts";
+import { formatFiles, formatPart, formatRate, formatRemaining, ratioOf } from "#sdk/share/element/format.ts";
 import { Roster } from "#sdk/share/element/parts/roster.ts";
 import { troubleOf } from "#sdk/share/element/parts/trouble-words.ts";
 import {
@@ -68,9 +68,10 @@ test("a receiver is told how far it got, and what it waits for", () => {
     "12.0\u00a0MB\u00a0of\u00a030.0\u00a0MB · 1.20\u00a0MB/s · 15\u00a0s\u00a0left",
   );
   assert.equal(
-    detail({ state: "waiting", missingBytes: 12 * MB }),
+    detail({ state: "waiting", missingBytes: 12 * MB, peers: [peer("a", 0.6)] }),
     "12.0 MB of 30.0 MB are missing, and no one who is connected has them.",
   );
+  assert.match(detail({ state: "waiting", missingBytes: 12 * MB }), /^The sender is no longer connected/);
   assert.equal(detail({ state: "seeding" }), "Keep the page open to share the files with others.");
 });
 
@@ -101,20 +102,35 @@ test("a sender is told who gets it, and when everybody has it", () => {
   assert.equal(title([peer("a", 1)]), "They have everything");
 });
 
+test("while the server is down, nobody is told that the link works or that the sender is offline", () => {
+  const down = (state: ShareProgress["state"]) => progress({ state, tracker: "down" });
+  assert.equal(senderWords(text, down("seeding")).title, "Waiting for the server");
+  assert.doesNotMatch(senderWords(text, down("hashing")).detail, /works/);
+  assert.match(receiverWords(text, down("looking"), after(LOOKING_IS_LONG_MS)).detail, /server is back/);
+});
+
+test("a size or a name keeps its order in a sentence of the other direction", () => {
+  const hebrew = translator({ "common.part": "{done} מתוך {size}", "files.count": "{count} קבצים" }, "he");
+  assert.equal(formatPart(hebrew, 5, 900), "\u20685 B\u2069 מתוך \u2068900 B\u2069");
+  assert.equal(formatFiles(hebrew, 3, 900), "3 קבצים · \u2068900 B\u2069");
+  assert.equal(text("offer.title", { name: "דוח.pdf" }), "Receive \u2068דוח.pdf\u2069?");
+  assert.equal(formatFiles(text, 3, 900), "3 files · 900 B");
+});
+
 test("the tab says how far it got, but only while files are missing", () => {
   assert.equal(titlePrefix(progress({ doneBytes: 29.99 * MB })), "99% · ");
   assert.equal(titlePrefix(progress({ state: "seeding", doneBytes: 30 * MB })), "");
   assert.equal(titlePrefix(progress({ state: "looking", totalBytes: 0 })), "");
 });
 
-test("a receiver calls whoever only sends to it a sender", () => {
+test("a receiver calls whoever only sends to it a source", () => {
   const peers = [
     peer("hashing", 0.4, { downloadedBytes: MB }),
     peer("swapping", 0.5, { downloadedBytes: MB, uploadedBytes: MB }),
     peer("seeding", 1),
   ];
   const names = new Roster(text, "receiver").lines(peers).map(({ name }) => name);
-  assert.deepEqual(names, ["Sender", "Receiver 1", "Sender 2"]);
+  assert.deepEqual(names, ["Source", "Receiver 1", "Source 2"]);
 });
 
 test("people keep their number when others leave, and those who left are remembered", () => {
@@ -128,6 +144,8 @@ test("people keep their number when others leave, and those who left are remembe
   assert.deepEqual(roster.left, { finished: 1, unfinished: 1 });
   roster.lines([peer("a", 1), peer("b", 0.5)]);
   assert.deepEqual(roster.left, { finished: 0, unfinished: 1 });
+  const [back] = roster.lines([peer("c again", 1, { uploadBytesPerSecond: MB })]);
+  assert.deepEqual([back?.detail, roster.left], ["has\u00a0everything", { finished: 1, unfinished: 0 }]);
 });
 
 test("each failure that a person can do something about has words of its own, and its message on the console", (t) => {

@@ -23,7 +23,7 @@ export interface ShareOptions {
 
 /** Options of `share`. */
 export interface SendOptions extends ShareOptions {
-  /** The page that the share URL opens; by default the current one. */
+  /** The page that the share URL opens; by default the current one, without its query. */
   readonly page?: string;
 }
 

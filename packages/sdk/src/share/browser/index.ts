@@ -47,8 +47,9 @@ export async function share(
   options: SendOptions,
 ): Promise<SentShare> {
   const settings = checkOptions(options, ["page", "workerUrl"]);
-  const page = options.page ?? location.href;
-  const link = parsePage(page);
+  const link = parsePage(options.page ?? location.href);
+  // The sender's query may hold a session.
+  if (options.page === undefined) link.search = "";
   const selected = await selectFiles(Symbol.iterator in files ? files : [files]);
   const worker = openWorker(options);
   try {

@@ -67,6 +67,7 @@ export const DEFAULT_TEXTS = {
   "send.reading": "Reading the files",
   "send.linkWorks": "The link already works.",
   "send.ready": "Ready: send the link",
+  "send.offline": "Waiting for the server",
   "send.nobody": "No one is connected now",
   "send.unstarted": { one: "Waiting for the receiver to start", other: "Waiting for the receivers to start" },
   "send.sending": { one: "Sending to {count} person", other: "Sending to {count} people" },
@@ -84,6 +85,7 @@ export const DEFAULT_TEXTS = {
     one: "{count} person is still receiving, and will not get the rest from you.",
     other: "{count} people are still receiving, and will not get the rest from you.",
   },
+  "send.confirmLink": "To open this link, the page stops sending, and your own link stops working.",
   "send.confirmYes": "Stop sending",
   "send.confirmNo": "Keep sending",
 
@@ -101,11 +103,14 @@ export const DEFAULT_TEXTS = {
   "receive.lookingDetail": "The files come straight from their browser.",
   "receive.stillLooking": "Still looking for the sender",
   "receive.nobody": "No one who has these files is online. Ask the sender to keep their page open.",
+  "receive.offline": "This continues by itself when the server is back.",
   "receive.maybePassword": "The password may also be wrong.",
   "receive.checking": "Verifying earlier downloads",
   "receive.receiving": "Receiving",
   "receive.waiting": "Waiting",
   "receive.missing": "{missing} of {size} are missing, and no one who is connected has them.",
+  "receive.left":
+    "The sender is no longer connected, and {missing} of {size} are missing. If they closed their page, ask for a new link.",
   "receive.idle": "No one is sending right now.",
   "receive.done": "All here",
   "receive.doneDetail": "Keep the page open to share the files with others.",
@@ -149,8 +154,8 @@ export const DEFAULT_TEXTS = {
 
   "people.title": "People",
   "people.receivers": "Receivers",
-  "people.sender": "Sender",
-  "people.otherSender": "Sender {count}",
+  "people.sender": "Source",
+  "people.otherSender": "Source {count}",
   "people.receiver": "Receiver {count}",
   "people.connected": "{count} connected",
   "people.nobody": "No one is connected.",
@@ -177,6 +182,8 @@ export const DEFAULT_TEXTS = {
 
   "error.bad-link.title": "This link is incomplete",
   "error.bad-link": "Part of it is missing or was changed. Ask for it again and copy all of it.",
+  "error.own-link.title": "That is your own link",
+  "error.own-link": "It works while this page stays open. To try it, open it in another window.",
   "error.unsupported-browser.title": "This browser cannot connect to others",
   "error.unsupported-browser":
     "Direct connections are turned off in it. Try a current Chrome, Edge or Firefox.",

@@ -1,10 +1,16 @@
 import { formatBytes } from "../../base/bytes.ts";
 import { minute, second } from "../../base/time.ts";
+import { isolated } from "./bidi.ts";
 import type { Translate } from "./texts.ts";
 
-/** Joins facts. Where a line is too narrow for all, it breaks between two of them. */
+export function joinFacts(facts: readonly string[]): string {
+  const line = facts.join("");
+  return facts.map((fact) => isolated(fact, line)).join(" · ");
+}
+
+/** The same, for a line that may be too narrow for all: it breaks between two of them. */
 export function sideBySide(facts: readonly string[]): string {
-  return facts.map((fact) => fact.replaceAll(" ", "\u00a0")).join(" · ");
+  return joinFacts(facts.map((fact) => fact.replaceAll(" ", "\u00a0")));
 }
 
 export function formatRate(bytesPerSecond: number): string {
@@ -13,7 +19,7 @@ export function formatRate(bytesPerSecond: number): string {
 
 /** "3 files · 1.24 MB". */
 export function formatFiles(text: Translate, count: number, sizeBytes: number): string {
-  return `${text("files.count", { count })} · ${formatBytes(sizeBytes)}`;
+  return joinFacts([text("files.count", { count }), formatBytes(sizeBytes)]);
 }
 
 /** "12.0 MB of 30.0 MB". */

@@ -11,11 +11,17 @@ export type ShareElementOptions = Partial<Omit<ShareOptions, "password">>;
  * @throws RivuletError `bad-option`, `connection-failed`.
  */
 export async function readSettings(element: Element, given: ShareElementOptions): Promise<ShareOptions> {
-  const token = element.getAttribute("token");
+  // A function, so that each new connection has the latest token.
+  const token = (): string => element.getAttribute("token") ?? "";
   const signal = given.signal ?? element.getAttribute("signal") ?? (await loadSignal());
   // A path is relative to the page's host, as it is for `rivulet get`.
   const url = signal && parseUrl(signal, location.href.replace(/^http/, "ws"));
-  return { ...(token !== null && { token }), ...given, signal: url ? url.href : signal };
+  return { token, ...given, signal: url ? url.href : signal };
+}
+
+/** Changes when the site names another signaling server, or another token. */
+export function serverOf(element: Element, { signal, token }: ShareElementOptions): string {
+  return JSON.stringify([signal ?? element.getAttribute("signal"), token ?? element.getAttribute("token")]);
 }
 
 async function loadSignal(): Promise<string> {

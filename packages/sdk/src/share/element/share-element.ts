@@ -1,16 +1,20 @@
 import { attempt } from "../../base/attempt.ts";
 import { html } from "../../platform/dom.ts";
 import { badOption } from "../../platform/option-rules.ts";
+import type { Shareable } from "../browser/api.ts";
 import type { ShareElement } from "./api.ts";
+import { ElementTexts } from "./element-texts.ts";
+import { linkInAddressBar, linkPage, withoutToken, withToken } from "./page-links.ts";
 import { Announcer } from "./parts/announcer.ts";
 import { troubleCard } from "./parts/trouble-list.ts";
 import { browserTrouble, troubleOf } from "./parts/trouble-words.ts";
 import { Receiver } from "./receiver/receiver.ts";
 import { Sender } from "./sender/sender.ts";
-import { readSettings, type ShareElementOptions } from "./settings.ts";
+import { readSettings, type ShareElementOptions, serverOf } from "./settings.ts";
 import type { Screen, ScreenContext, Sharing } from "./sharing.ts";
 import { addStyles } from "./styles/index.ts";
-import { checkTexts, type ShareTexts, type Translate, translator } from "./texts.ts";
+import type { ShareTexts } from "./texts.ts";
+import { TransferEvents } from "./transfer-events.ts";
 
 const NAME = "rivulet-share";
 
@@ -20,110 +24,198 @@ export function defineShareElement(sharing: Sharing): void {
 }
 
 function elementClass(sharing: Sharing): CustomElementConstructor {
-  return class extends HTMLElement implements ShareElement {
-    // Not fields, which would overwrite what a page has set before this script ran.
-    declare texts?: ShareTexts;
-    declare options?: ShareElementOptions;
+  const connected = new Set<ShareElement>();
+  const tokenOf = (link: string): string => attempt(() => sharing.readShareLink(link).token) ?? link;
+  const holderOf = (link: string): ShareElement | undefined =>
+    [...connected].find((element) => tokenOf(element.link) === tokenOf(link));
 
+  let changing: Promise<unknown> = Promise.resolve();
+  /** The screens of all elements change one after the other: a share must release its disk before it is opened again. */
+  const inTurn = <Result>(step: () => Promise<Result> | Result): Promise<Result> => {
+    const result = changing.then(step);
+    changing = result.catch(() => undefined);
+    return result;
+  };
+
+  return class extends HTMLElement implements ShareElement {
     readonly #root = html("div");
     readonly #announcer = new Announcer();
+    readonly #events = new TransferEvents(this);
+    readonly #elementTexts = new ElementTexts(this);
+    #texts: ShareTexts | undefined;
+    #options: ShareElementOptions | undefined;
     #screen: Screen | undefined;
-    /** The link that the screen receives; empty while it sends. */
-    #link = "";
-    /** Screens change one after the other: a share must release its disk before it is opened again. */
-    #changing: Promise<void> = Promise.resolve();
+    /** The server and token that the screen knows of. */
+    #server = "";
 
     constructor() {
       super();
       const shadow = this.attachShadow({ mode: "open" });
       addStyles(shadow);
-      shadow.append(html("div", { class: "root" }, this.#root, this.#announcer.element));
+      const root = html("div", { class: "root" }, this.#root, this.#announcer.element);
+      shadow.append(html("div", { class: "frame" }, root));
+      // What a page has set before this script ran would hide the accessors.
+      for (const name of ["texts", "options"] as const) {
+        const value = this[name];
+        delete (this as ShareElement)[name];
+        Object.assign(this, { [name]: value });
+      }
+      new MutationObserver(() => this.#refresh()).observe(this, {
+        attributeFilter: ["signal", "token", "lang"],
+        childList: true,
+        characterData: true,
+        subtree: true,
+      });
+    }
+
+    get texts(): ShareTexts | undefined {
+      return this.#texts;
+    }
+
+    set texts(texts: ShareTexts | undefined) {
+      this.#texts = texts;
+      this.#refresh();
+    }
+
+    get options(): ShareElementOptions | undefined {
+      return this.#options;
+    }
+
+    set options(options: ShareElementOptions | undefined) {
+      this.#options = options;
+      this.#refresh();
+    }
+
+    get running(): boolean {
+      return this.#screen?.isRunning ?? false;
+    }
+
+    get link(): string {
+      return this.#screen?.link ?? "";
+    }
+
+    async addFiles(files: Iterable<Shareable>): Promise<void> {
+      if (!files?.[Symbol.iterator]) throw badOption("addFiles() takes an array of files, or a FileList.");
+      // A FileList is emptied when its input is reset.
+      const chosen = Array.isArray(files) ? files : [...files];
+      const screen = await inTurn(() => this.#screen);
+      if (screen instanceof Sender && !screen.isBusy) return void (await screen.add(chosen));
+      throw badOption(
+        screen
+          ? "<rivulet-share> cannot take files while it has a link. Call stop() first."
+          : "<rivulet-share> cannot take files: it is not in a document, or this browser cannot share.",
+      );
+    }
+
+    stop(): Promise<void> {
+      return this.#navigate(undefined);
     }
 
     connectedCallback(): void {
+      connected.add(this);
       addEventListener("hashchange", this.#onHashChange);
-      this.#change(async () => {
+      void inTurn(async () => {
         // The parser adds the children later, and the page's scripts may still set properties.
         await whenParsed();
-        if (this.isConnected && !this.#screen) this.#start();
+        if (!this.isConnected || this.#screen) return;
+        const link = linkInAddressBar(sharing);
+        this.#start(holderOf(link) ? "" : link);
       });
     }
 
     disconnectedCallback(): void {
+      connected.delete(this);
       removeEventListener("hashchange", this.#onHashChange);
+      // A question that nobody can answer any more would hold up all later changes.
+      this.#root.querySelector("dialog")?.close();
       // An element that was only moved is connected again by then.
-      this.#change(() => (this.isConnected ? undefined : this.#stop()));
+      void inTurn(() => (this.isConnected ? undefined : this.#stop()));
     }
 
-    readonly #onHashChange = (): void =>
-      this.#change(async () => {
-        const link = this.#linkInUrl();
-        const isAnchor = link === "" && location.hash !== "";
-        if (link === this.#link || isAnchor) return;
-        if ((await this.#screen?.mayStop()) ?? true) await this.#restart();
+    readonly #onHashChange = ({ oldURL }: HashChangeEvent): void =>
+      void inTurn(async () => {
+        const screen = this.#screen;
+        const link = linkInAddressBar(sharing);
+        if (!screen) return;
+        if (link === "") {
+          // The browser's Back. The page's anchors and other routes leave a transfer alone.
+          if (screen instanceof Receiver && location.href === withoutToken(screen.link)) await this.#show("");
+          return;
+        }
+        const holder = holderOf(link);
+        if (holder && (holder !== this || screen instanceof Receiver)) return;
+        if (screen instanceof Sender && !(await screen.mayOpen({ isOwn: holder === this })))
+          return history.replaceState(history.state, "", oldURL);
+        await this.#show(link);
       });
 
-    #change(step: () => Promise<void> | undefined): void {
-      this.#changing = this.#changing.then(step).catch(reportError);
+    /** Applies attributes and properties that have changed. */
+    #refresh(): void {
+      void inTurn(() => {
+        const screen = this.#screen;
+        if (!screen) return;
+        const focused = document.activeElement;
+        if (this.#elementTexts.update()) screen.redraw();
+        const server = serverOf(this, this.#options ?? {});
+        if (server !== this.#server && screen instanceof Receiver) screen.reconnect();
+        this.#server = server;
+        // A new screen takes the focus, here from the page's language menu.
+        if (focused instanceof HTMLElement && focused !== document.activeElement) focused.focus();
+      });
     }
 
-    async #restart(): Promise<void> {
+    /** Receives a token, or sends without one. The address bar follows, so that a reload resumes. */
+    #navigate(token: string | undefined): Promise<void> {
+      return inTurn(() => {
+        const link = token === undefined ? "" : withToken(location.href, token);
+        if (link !== "") history.pushState(history.state, "", link);
+        else if (this.#screen instanceof Receiver && linkInAddressBar(sharing) === this.link)
+          history.pushState(history.state, "", withoutToken(this.link));
+        return this.#show(link);
+      });
+    }
+
+    async #show(link: string): Promise<void> {
       await this.#stop();
-      if (this.isConnected) this.#start();
+      if (this.isConnected) this.#start(link);
     }
 
     async #stop(): Promise<void> {
       const screen = this.#screen;
       this.#screen = undefined;
       await screen?.stop();
+      this.#events.ended("stopped");
     }
 
-    #start(): void {
-      const text = this.#translator();
-      this.#link = this.#linkInUrl();
+    /** `link` is the one to receive; empty to send. */
+    #start(link: string): void {
+      const { text } = this.#elementTexts;
+      this.#elementTexts.update();
+      this.#server = serverOf(this, this.#options ?? {});
       const error = browserTrouble();
-      if (error) return this.#root.replaceChildren(troubleCard(troubleOf(text, error)));
+      if (error) {
+        this.#root.replaceChildren(troubleCard(troubleOf(text, error)));
+        if (link !== "") this.#events.opened(link);
+        this.#events.error(error);
+        return this.#events.ended("failed");
+      }
       const context: ScreenContext = {
         root: this.#root,
         sharing,
         announcer: this.#announcer,
+        events: this.#events,
         text,
-        settings: () => readSettings(this, this.options ?? {}),
-        restart: () => this.#change(() => this.#restart()),
+        settings: () => readSettings(this, this.#options ?? {}),
+        page: () => linkPage(this),
+        restart: () => void inTurn(() => this.#show(link)),
+        navigate: (token) => void this.#navigate(token),
       };
-      this.#screen = this.#link === "" ? new Sender(context) : new Receiver(context, this.#link);
-    }
-
-    /** Empty when the fragment is one of the page's own, such as `#contact`. */
-    #linkInUrl(): string {
-      const isLink = attempt(() => sharing.readShareLink(location.href)) || DAMAGED_TOKEN.test(location.hash);
-      return location.hash && isLink && !document.getElementById(location.hash.slice(1)) ? location.href : "";
-    }
-
-    /** A mistake in the texts is the owner's, and must not keep visitors from their files. */
-    #translator(): Translate {
-      try {
-        const texts = { ...checkTexts(textsInside(this)), ...checkTexts(this.texts ?? {}) };
-        return translator(texts, this.closest("[lang]")?.getAttribute("lang") ?? undefined);
-      } catch (error) {
-        reportError(error);
-        return translator();
-      }
+      const screen = link === "" ? new Sender(context) : new Receiver(context, link);
+      this.#screen = screen;
+      // Only now, because the page's listeners may read `link`.
+      if (screen instanceof Receiver) screen.start();
     }
   };
-}
-
-/** The start of a token of version 1, or a whole one of any version. */
-const DAMAGED_TOKEN = /^#(E[A-Za-f][\w-]{8}|[\w-]{44}$)/;
-
-/** A data block is not executed, so every CSP allows it. */
-function textsInside(element: Element): unknown {
-  const json = element.querySelector(':scope > script[type="application/json"]')?.textContent ?? "{}";
-  try {
-    return JSON.parse(json);
-  } catch (cause) {
-    throw badOption(`The texts in <rivulet-share> are not valid JSON: ${(cause as Error).message}`);
-  }
 }
 
 /** Resolves after the page's deferred scripts and modules have run. */

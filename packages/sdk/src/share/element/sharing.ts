@@ -9,6 +9,7 @@ import type {
 import type { ShareCode } from "../code/offer.ts";
 import type { Announcer } from "./parts/announcer.ts";
 import type { Translate } from "./texts.ts";
+import type { TransferEvents } from "./transfer-events.ts";
 
 /** What the element needs of `@rivulet/sdk/share`. */
 export interface Sharing {
@@ -26,16 +27,24 @@ export interface ScreenContext {
   readonly root: HTMLElement;
   readonly sharing: Sharing;
   readonly announcer: Announcer;
+  readonly events: TransferEvents;
   readonly text: Translate;
   readonly settings: () => Promise<ShareOptions>;
-  /** Replaces this screen with a new one for the page's URL. */
+  /** The page that new links open. */
+  readonly page: () => URL;
+  /** Replaces this screen with a new one for the same link. */
   readonly restart: () => void;
+  /** Replaces this screen with a receiver of the token, or with a sender. */
+  readonly navigate: (token: string | undefined) => void;
 }
 
 /** The sender or the receiver. */
 export interface Screen {
-  /** Asks the user first, if stopping would cut others off. */
-  mayStop(): Promise<boolean>;
+  /** The link that it sends or receives; empty if there is none. */
+  readonly link: string;
+  readonly isRunning: boolean;
+  /** Shows the same state with new texts. */
+  redraw(): void;
   /** Ends the transfer, and removes all listeners from the page. */
   stop(): Promise<void>;
 }

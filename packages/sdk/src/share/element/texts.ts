@@ -1,6 +1,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { nearestName } from "../../base/names.ts";
 import { badOption } from "../../platform/option-rules.ts";
+import { isolated } from "./bidi.ts";
 import { DEFAULT_TEXTS, type ShareText, type TextKey } from "./default-texts.ts";
 
 /** Replacements for the element's texts, by key. */
@@ -21,7 +22,8 @@ export function translator(replaced: ShareTexts = {}, language = "en"): Translat
     const form = typeof text === "string" ? text : (text[plurals.select(Number(values.count))] ?? text.other);
     return form.replace(/\{(\w+)\}/g, (placeholder, name: string) => {
       const value = Object.hasOwn(values, name) ? values[name] : undefined;
-      return typeof value === "number" ? numbers.format(value) : (value ?? placeholder);
+      if (value === undefined) return placeholder;
+      return typeof value === "number" ? numbers.format(value) : isolated(value, form);
     });
   };
 }

@@ -21,6 +21,11 @@ export function writeShareToken({ secret, keyPrint, needsPassword }: ShareToken)
   return toBase64Url(Uint8Array.of(VERSION | (needsPassword ? NEEDS_PASSWORD : 0), ...secret, ...keyPrint));
 }
 
+/** Chats and mail clients take a last `-` or `_` for punctuation, and leave it out of the link. */
+export function endsInPunctuation(token: ShareToken): boolean {
+  return /[-_]$/.test(writeShareToken(token));
+}
+
 /** @throws RivuletError `bad-link`. */
 export function readShareToken(text: string): ShareToken {
   const bytes = TOKEN.test(text) ? fromBase64Url(text) : undefined;
@@ -69,9 +74,11 @@ const LINE_BREAKS = /=?[\r\n]+[\s>]*/g;
 const BLANKS = /[\s\u00ad\u200b-\u200f\u2060\ufeff]+/g;
 const TOKEN_FIRST = /^[\w-]{44}(?![a-z\d])/i;
 const ONLY_TOKEN = /^[\w-]{44}[\W_]*$/;
+/** In an app with a hash router, the token is in the route's query. */
+const ROUTE = /^!?\/\S*?[?&]share=/;
 
 function tokenIn(tail: string): string | undefined {
-  const text = tail.replace(ESCAPES, " ").replace(LINE_BREAKS, " ").replace(/^\s+/, "");
+  const text = tail.replace(ROUTE, "").replace(ESCAPES, " ").replace(LINE_BREAKS, " ").replace(/^\s+/, "");
   if (TOKEN_FIRST.test(text)) return text.slice(0, 44);
   // White space may end the token or interrupt it. It interrupts it only if nothing follows the 44 characters.
   const joined = text.replace(BLANKS, "");
@@ -85,7 +92,7 @@ function pageIn(text: string): string | undefined {
 }
 
 function incomplete(tail: string): RivuletError {
-  const [{ length }] = /^[\w-]*(?![\w:-])/.exec(tail.trim()) ?? [""];
+  const [{ length }] = /^[\w-]*(?![\w:-])/.exec(tail.replace(ROUTE, "").trim()) ?? [""];
   return badLink(
     length > 0 && length < 44
       ? `was cut off after ${length} of the 44 characters that follow its #: copy all of it`

@@ -112,9 +112,12 @@ export class ManifestExchange {
     }
   }
 
-  /** The peer was sent the whole listing. */
+  /** The peer was sent the whole listing, or has asked for hashes, which it does once it knows the listing. */
   hasListing(id: PeerId): boolean {
-    return [...this.#peers.keys()].some((peer) => peer.peer === id && this.#listing.isSentTo(peer));
+    return [...this.#peers].some(
+      ([peer, { askedFrom }]) =>
+        peer.peer === id && (askedFrom !== undefined || this.#listing.isSentTo(peer)),
+    );
   }
 
   /** To be called when the manifest has more hashes or lost files. */

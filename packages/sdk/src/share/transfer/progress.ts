@@ -14,7 +14,7 @@ const MAX_EARLY_PROBLEMS = 16;
 
 /** What is known of a peer besides its pieces. */
 interface PeerFacts {
-  /** It was sent the whole list of files. */
+  /** It has the whole list of files. */
   hasListing(peer: PeerId): boolean;
   /** It has everything that it can get; undefined for a release without remainders. */
   isSettled(peer: PeerId): boolean | undefined;

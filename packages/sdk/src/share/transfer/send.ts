@@ -3,11 +3,11 @@ import { asRivuletError, RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
-import { createSigner, keyFingerprint } from "../../platform/secure/keys.ts";
+import { createSigner, keyFingerprint, type Signer } from "../../platform/secure/keys.ts";
 import { within } from "../../platform/timers.ts";
 import { checkFiles } from "../format/file-list.ts";
 import { FileStream, NO_HASH, type OnLost } from "../format/file-stream.ts";
-import { LINK_SECRET_BYTES, type ShareToken, writeShareToken } from "../format/link.ts";
+import { endsInPunctuation, LINK_SECRET_BYTES, type ShareToken, writeShareToken } from "../format/link.ts";
 import { deriveShareKeys } from "./keys.ts";
 import { ManifestExchange } from "./manifest-exchange.ts";
 import { SenderPieces } from "./pieces.ts";
@@ -41,12 +41,7 @@ export async function sendShare({
   if (source.files.length === 0)
     throw new RivuletError("bad-option", "There is nothing to share: give at least one file.");
   const stream = new FileStream(source.files, undefined, source.folders, source.modes);
-  const signer = await createSigner();
-  const token: ShareToken = {
-    secret: platform.randomBytes(LINK_SECRET_BYTES),
-    keyPrint: await keyFingerprint(signer.publicKey),
-    needsPassword: Boolean(settings.password),
-  };
+  const { signer, token } = await createToken(platform, Boolean(settings.password));
   const keys = await deriveShareKeys(token, settings.password);
   const { content } = keys;
   const manifest = new ShareManifest(content, token.keyPrint);
@@ -118,4 +113,17 @@ export async function sendShare({
   return Object.assign(runningShare(status, manifest, { done, leave: () => swarm.leave(), stop }), {
     token: writeShareToken(token),
   });
+}
+
+/** A token ends with its key's fingerprint, so one key in 32 is thrown away. */
+async function createToken(
+  { randomBytes }: PeerPlatform,
+  needsPassword: boolean,
+): Promise<{ signer: Signer; token: ShareToken }> {
+  for (;;) {
+    const signer = await createSigner();
+    const keyPrint = await keyFingerprint(signer.publicKey);
+    const token = { secret: randomBytes(LINK_SECRET_BYTES), keyPrint, needsPassword };
+    if (!endsInPunctuation(token)) return { signer, token };
+  }
 }

@@ -1,7 +1,8 @@
+import { hasRightToLeft } from "../bidi.ts";
+
 /** Longer names are shortened in their middle where the line is too short. */
 const LONG = 18;
 const TAIL = 10;
-const RIGHT_TO_LEFT = /[\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
 /** Bidi control characters: "exe.gpj" would read "jpg.exe" behind one, and pass for an image. */
 const TURNING_MARKS = /[\u202a-\u202e\u2066-\u2069]/g;
 const CONTROLS = /\p{Cc}/gu;
@@ -19,7 +20,7 @@ export interface NameParts {
 
 /** Where a name may be shortened. Written from right to left it is wrapped: cut in two, its digits would change places. */
 export function nameParts(name: string): NameParts {
-  if (RIGHT_TO_LEFT.test(name)) return { head: name, tail: "" };
+  if (hasRightToLeft(name)) return { head: name, tail: "" };
   const letters = graphemes(name);
   if (letters.length <= LONG) return { head: name, tail: "" };
   return { head: letters.slice(0, -TAIL).join(""), tail: letters.slice(-TAIL).join("") };

@@ -1,6 +1,6 @@
 import { formatBytes } from "../../../base/bytes.ts";
 import { html, setText } from "../../../platform/dom.ts";
-import { formatPart, ratioOf } from "../format.ts";
+import { formatPart, joinFacts, ratioOf } from "../format.ts";
 import { button } from "../parts/button.ts";
 import { ICON, icon } from "../parts/icon.ts";
 import type { Translate } from "../texts.ts";
@@ -49,7 +49,7 @@ export class FileRow {
     const node = this.#node;
     return node.kind === "file"
       ? size
-      : `${this.#work.text("files.count", { count: node.fileCount })} · ${size}`;
+      : joinFacts([this.#work.text("files.count", { count: node.fileCount }), size]);
   }
 
   #showBar(ratio: number | undefined): void {

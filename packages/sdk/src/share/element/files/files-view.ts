@@ -27,7 +27,7 @@ export class FilesView {
     this.#shown = this.#byFolder();
     this.element = html(
       "section",
-      { class: "card-box files-box", "aria-labelledby": "files-title" },
+      { class: "card-box files-box", part: "card files", "aria-labelledby": "files-title" },
       html(
         "header",
         {},
@@ -48,6 +48,7 @@ export class FilesView {
     const input = html("input", {
       type: "search",
       class: "field",
+      part: "field",
       placeholder: this.#work.text("files.find"),
       "aria-label": this.#work.text("files.find"),
     });

@@ -5,7 +5,7 @@ export class ProgressBar {
   readonly element: HTMLProgressElement;
 
   constructor(label: string) {
-    this.element = html("progress", { max: "1", value: "0", "aria-label": label });
+    this.element = html("progress", { part: "progress", max: "1", value: "0", "aria-label": label });
   }
 
   setLabel(label: string): void {

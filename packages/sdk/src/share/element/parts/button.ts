@@ -10,7 +10,8 @@ export interface ButtonLook {
 }
 
 export function button(label: string, look: ButtonLook, onPress: () => void): HTMLButtonElement {
-  const element = html("button", { type: "button", class: `button ${look.kind ?? "plain"}` });
+  const names = `button ${look.kind ?? "plain"}`;
+  const element = html("button", { type: "button", class: names, part: names });
   if (look.icon) element.append(icon(look.icon));
   element.append(html("span", {}, label));
   if (look.name !== undefined) element.setAttribute("aria-label", look.name);
@@ -31,6 +32,7 @@ export function iconButton(
   const element = html("button", {
     type: "button",
     class: "button icon-only",
+    part: "button quiet",
     "aria-label": name,
     title: name,
   });

@@ -11,8 +11,10 @@ export interface Confirmation {
 
 /** Asks before something that cannot be undone; Escape is a no. */
 export function confirmAction(parent: HTMLElement, { title, text, yes, no }: Confirmation): Promise<boolean> {
+  // A modal dialog inside a hidden element would be invisible, and still block the page.
+  if (parent.getClientRects().length === 0) return Promise.resolve(confirm(`${title}\n${text}`));
   return new Promise((resolve) => {
-    const dialog = html("dialog", { class: "question", "aria-labelledby": "question-title" });
+    const dialog = html("dialog", { class: "question", part: "dialog", "aria-labelledby": "question-title" });
     const answer = (value: string) => (): void => dialog.close(value);
     dialog.append(
       html("h2", { id: "question-title" }, title),

@@ -12,7 +12,7 @@ export interface EndWords {
 export function endCard({ icon: path, title, text }: EndWords, ...content: readonly Node[]): HTMLElement {
   return html(
     "section",
-    { class: "card-box end" },
+    { class: "card-box end", part: "card" },
     html("span", { class: "badge" }, icon(path)),
     html("h2", { tabindex: "-1" }, title),
     html("p", {}, text),

@@ -9,6 +9,7 @@ export class PasswordField {
     type: "password",
     id: "password",
     class: "field",
+    part: "field",
     autocomplete: "off",
     autocapitalize: "off",
     spellcheck: "false",
@@ -32,6 +33,17 @@ export class PasswordField {
 
   get value(): string {
     return this.#input.value;
+  }
+
+  set value(value: string) {
+    this.#input.value = value;
+  }
+
+  /** For a field outside a form. */
+  onEnter(submit: () => void): void {
+    this.#input.addEventListener("keydown", ({ key, isComposing }) => {
+      if (key === "Enter" && !isComposing) submit();
+    });
   }
 
   focus(): void {

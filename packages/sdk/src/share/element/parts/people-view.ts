@@ -2,7 +2,7 @@ import { html, setText } from "../../../platform/dom.ts";
 import type { SharePeer } from "../../transfer/share.ts";
 import { ProgressBar } from "../files/progress-bar.ts";
 import type { Translate } from "../texts.ts";
-import { Roster } from "./roster.ts";
+import type { Roster } from "./roster.ts";
 
 /** More are counted, not listed. */
 const LISTED = 30;
@@ -18,22 +18,19 @@ interface Line {
 export class PeopleView {
   readonly element: HTMLElement;
   readonly #text: Translate;
-  readonly #side: "sender" | "receiver";
   readonly #roster: Roster;
   readonly #count = html("span", { class: "size" });
   readonly #list = html("ul", { class: "people" });
   readonly #note = html("p", { class: "hint" });
   readonly #lines = new Map<string, Line>();
 
-  /** `side` is that of this page. */
-  constructor(text: Translate, side: "sender" | "receiver") {
+  constructor(text: Translate, roster: Roster) {
     this.#text = text;
-    this.#side = side;
-    this.#roster = new Roster(text, side);
-    const title = text(side === "sender" ? "people.receivers" : "people.title");
+    this.#roster = roster;
+    const title = text(roster.side === "sender" ? "people.receivers" : "people.title");
     this.element = html(
       "section",
-      { class: "card-box people-box", "aria-labelledby": "people-title" },
+      { class: "card-box people-box", part: "card people", "aria-labelledby": "people-title" },
       html("header", {}, html("h3", { id: "people-title" }, title), this.#count),
       this.#list,
       this.#note,
@@ -67,7 +64,7 @@ export class PeopleView {
     const notes: string[] = [];
     if (present > LISTED) notes.push(text("common.more", { count: present - LISTED }));
     if (present === 0) notes.push(text("people.nobody"));
-    if (this.#side === "sender") {
+    if (this.#roster.side === "sender") {
       if (finished > 0) notes.push(text("people.finished", { count: finished }));
       if (unfinished > 0) notes.push(text("people.unfinished", { count: unfinished }));
     }

@@ -17,22 +17,25 @@ const MOVING_BYTES_PER_SECOND = 1;
 
 /** Names the connected people, and remembers those who have left. */
 export class Roster {
+  /** That of this page. */
+  readonly side: "sender" | "receiver";
   readonly #text: Translate;
-  readonly #side: "sender" | "receiver";
   readonly #senders = new Map<string, number>();
   readonly #receivers = new Map<string, number>();
   /** Whether each peer had everything when it was last seen. */
   readonly #hadAll = new Map<string, boolean>();
   #present: ReadonlySet<string> = new Set();
 
-  /** `side` is that of this page. */
   constructor(text: Translate, side: "sender" | "receiver") {
     this.#text = text;
-    this.#side = side;
+    this.side = side;
   }
 
   lines(peers: readonly SharePeer[]): PersonLine[] {
     this.#present = new Set(peers.map(({ id }) => id));
+    // Each visit has a new id, so a newcomer may be one who left: nobody can be called unfinished any more.
+    if (peers.some(({ id }) => !this.#hadAll.has(id)))
+      for (const [id, hadAll] of this.#hadAll) if (!hadAll && !this.#present.has(id)) this.#hadAll.delete(id);
     return peers.map((peer) => {
       this.#hadAll.set(peer.id, peer.complete >= 1);
       return { id: peer.id, name: this.#nameOf(peer), complete: peer.complete, detail: this.#detailOf(peer) };
@@ -46,10 +49,10 @@ export class Roster {
     return { finished, unfinished: left.length - finished };
   }
 
-  /** The protocol does not say who made the link, so a receiver calls "Sender" whoever only sends to it. */
+  /** The protocol does not say who made the link, so a receiver calls "Source" whoever only sends to it. */
   #nameOf({ id, complete, downloadedBytes, uploadedBytes }: SharePeer): string {
     const onlySends = uploadedBytes === 0 && (complete >= 1 || downloadedBytes > 0);
-    const isSender = this.#side === "receiver" && onlySends;
+    const isSender = this.side === "receiver" && onlySends;
     const numbers = isSender ? this.#senders : this.#receivers;
     const count = numbers.get(id) ?? numbers.size + 1;
     numbers.set(id, count);
@@ -66,7 +69,8 @@ export class Roster {
     ];
     if (downloadBytesPerSecond >= MOVING_BYTES_PER_SECOND)
       parts.push(text("people.sending", { rate: formatRate(downloadBytesPerSecond) }));
-    if (uploadBytesPerSecond >= MOVING_BYTES_PER_SECOND)
+    // A rate is an average, which outlasts the transfer.
+    if (complete < 1 && uploadBytesPerSecond >= MOVING_BYTES_PER_SECOND)
       parts.push(text("people.receiving", { rate: formatRate(uploadBytesPerSecond) }));
     return sideBySide(parts);
   }

@@ -1,21 +1,24 @@
 import type { ShareProgress } from "../../transfer/share.ts";
 import type { Translate } from "../texts.ts";
-import { TroubleList } from "./trouble-list.ts";
+import { type Trouble, TroubleList } from "./trouble-list.ts";
 import { troubleNamed } from "./trouble-words.ts";
 
 /** The errors of an open share. */
 export class ShareTroubles extends TroubleList {
   readonly #text: Translate;
+  /** As it was last shown: the texts may have changed since. */
+  #down: Trouble | undefined;
 
   constructor(text: Translate) {
-    super(text("common.dismiss"));
+    super(() => text("common.dismiss"));
     this.#text = text;
   }
 
   /** Says that the signaling server is down, for as long as it is. */
   showServer({ tracker }: ShareProgress): void {
     const down = troubleNamed(this.#text, "signaling-down");
+    if (this.#down && (tracker !== "down" || this.#down.text !== down.text)) this.hide(this.#down);
     if (tracker === "down") this.show(down);
-    else this.hide(down);
+    this.#down = down;
   }
 }

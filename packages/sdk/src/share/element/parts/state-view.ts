@@ -14,7 +14,7 @@ export class StateView {
   constructor(announcer: Announcer, barLabel: string, above?: HTMLElement) {
     this.#announcer = announcer;
     this.#bar = new ProgressBar(barLabel);
-    this.element = html("div", { class: "state" });
+    this.element = html("div", { class: "state", part: "card status" });
     if (above) this.element.append(above);
     this.element.append(this.#title, this.#detail, this.#bar.element);
   }

@@ -6,6 +6,7 @@ const STREAMS = ["M56 64C120 64 130 24 214 24", "M56 64H226", "M56 64C120 64 130
 export function streamsPicture(isFaint: boolean): SVGSVGElement {
   const picture = svg("svg", {
     class: isFaint ? "streams faint" : "streams",
+    part: "picture",
     viewBox: "0 0 272 128",
     "aria-hidden": "true",
   });

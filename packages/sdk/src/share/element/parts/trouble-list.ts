@@ -16,9 +16,9 @@ const MAX_BOXES = 4;
 export class TroubleList {
   readonly element = html("div", { class: "troubles", role: "alert" });
   readonly #boxes = new Map<string, HTMLElement>();
-  readonly #dismissLabel: string;
+  readonly #dismissLabel: () => string;
 
-  constructor(dismissLabel: string) {
+  constructor(dismissLabel: () => string) {
     this.#dismissLabel = dismissLabel;
   }
 
@@ -28,10 +28,10 @@ export class TroubleList {
     if (this.#boxes.has(key)) return;
     const box = html(
       "div",
-      { class: "trouble", "data-code": code },
+      { class: "trouble", part: "message", "data-code": code },
       icon(ICON.alert),
       html("div", {}, html("strong", {}, title), html("p", {}, text)),
-      iconButton(this.#dismissLabel, ICON.cross, () => this.#remove(key)),
+      iconButton(this.#dismissLabel(), ICON.cross, () => this.#remove(key)),
     );
     this.#boxes.set(key, box);
     this.element.append(box);

@@ -10,6 +10,8 @@ export function codeForm(context: ScreenContext): HTMLElement {
     type: "text",
     id: "code",
     class: "field",
+    part: "field",
+    dir: "ltr",
     placeholder: "412 amber tiger",
     autocomplete: "off",
     autocapitalize: "off",
@@ -21,12 +23,12 @@ export function codeForm(context: ScreenContext): HTMLElement {
   const complaint = html("p", { class: "complaint", id: "code-complaint", role: "alert" });
   const submit = html(
     "button",
-    { type: "submit", class: "button plain" },
+    { type: "submit", class: "button plain", part: "button plain" },
     html("span", {}, text("code.submit")),
   );
   const form = html(
     "form",
-    { class: "card-box code-form", novalidate: "" },
+    { class: "card-box code-form", part: "card code-form", novalidate: "" },
     html("label", { for: "code" }, text("code.label")),
     html("div", { class: "field-row" }, input, submit),
     complaint,
@@ -49,7 +51,7 @@ export function codeForm(context: ScreenContext): HTMLElement {
     try {
       const link = await linkFor(input.value, context);
       // Only the token: the sender chose the rest, which may lead to any site.
-      location.hash = sharing.readShareLink(link).token;
+      context.navigate(sharing.readShareLink(link).token);
     } catch (error) {
       setBusy(false);
       complain(serverTroubleOf(text, error).text);

@@ -6,6 +6,7 @@ import type { SharedFile } from "../../format/file-stream.ts";
 import { totalBytesOf } from "../files/file-tree.ts";
 import { confirmAction } from "../parts/confirm-dialog.ts";
 import { DrawPace } from "../parts/draw-pace.ts";
+import { Roster } from "../parts/roster.ts";
 import { ShareTroubles } from "../parts/share-troubles.ts";
 import { troubleNamed, troubleOf } from "../parts/trouble-words.ts";
 import { UnloadWarning } from "../parts/unload-warning.ts";
@@ -35,6 +36,7 @@ export class Download {
   readonly #context: ScreenContext;
   readonly #options: DownloadOptions;
   readonly #troubles: ShareTroubles;
+  readonly #roster: Roster;
   readonly #warning = new UnloadWarning();
   readonly #title = new TabTitle();
   readonly #pace = new DrawPace(() => this.#draw());
@@ -44,7 +46,12 @@ export class Download {
   readonly #opened: Promise<ReceivedShare | undefined>;
   #shown: { readonly share: ReceivedShare; readonly view: ReceivingView } | undefined;
   #lookingTimer: ReturnType<typeof setTimeout> | undefined;
-  #isOffering = false;
+  /** Makes the question to the user, while that is shown. */
+  #offered: (() => HTMLElement) | undefined;
+  #isAccepted = false;
+  /** The texts have changed while files were being saved. */
+  #hasOldTexts = false;
+  #unwatch: (() => void) | undefined;
   /** Set when this attempt is over. Settles when the share has released the disk. */
   #released: Promise<void> | undefined;
 
@@ -52,6 +59,7 @@ export class Download {
     this.#context = context;
     this.#options = options;
     this.#troubles = new ShareTroubles(context.text);
+    this.#roster = new Roster(context.text, "receiver");
     this.#opened = this.#open().catch((error: unknown) => {
       const code = error instanceof RivuletError ? error.code : undefined;
       const isPassword = code === "password-needed" || code === "password-wrong";
@@ -60,6 +68,33 @@ export class Download {
       );
       return undefined;
     });
+  }
+
+  get isRunning(): boolean {
+    if (!this.#shown || this.#released) return false;
+    const { state } = this.#shown.share.progress;
+    if (state === "looking") return this.#isAccepted;
+    return ["checking", "receiving", "waiting"].includes(state) || this.#shown.view.isSaving;
+  }
+
+  /** Nobody has named the files yet. */
+  get isLooking(): boolean {
+    return !this.#offered && !this.#isAccepted && (this.#shown?.share.files.length ?? 0) === 0;
+  }
+
+  redraw(): void {
+    const { root } = this.#context;
+    if (!this.#shown) return;
+    // A single file that has just completed is saved by the view that saw it arrive.
+    this.#pace.now();
+    this.#hasOldTexts = this.#shown.view.isSaving;
+    if (this.#hasOldTexts) return;
+    const { share } = this.#shown;
+    const view = this.#newView(share);
+    if (this.#isAccepted && share.progress.state !== "seeding") view.setAccepted();
+    this.#shown = { share, view };
+    root.replaceChildren(this.#troubles.element, this.#offered?.() ?? view.element);
+    this.#pace.now();
   }
 
   /** Received data stays on disk. */
@@ -76,21 +111,30 @@ export class Download {
       ...(password !== undefined && { password }),
       confirm: (files) => this.#offer(files),
     });
-    // The state shows a failure.
-    share.done.catch(() => undefined);
+    share.done.then(
+      () => this.#released ?? this.#context.events.ended("complete"),
+      // The state shows a failure.
+      () => undefined,
+    );
     if (!this.#released) this.#show(share);
     return share;
   }
 
-  #show(share: ReceivedShare): void {
+  #newView(share: ReceivedShare): ReceivingView {
     const { password } = this.#options;
-    const view = new ReceivingView(this.#context, {
+    return new ReceivingView(this.#context, {
       share,
       troubles: this.#troubles,
+      roster: this.#roster,
       retype: password === undefined ? undefined : () => this.#end({ type: "password", wasWrong: false }),
       discard: () => void this.#discard(),
     });
+  }
+
+  #show(share: ReceivedShare): void {
+    const view = this.#newView(share);
     this.#shown = { share, view };
+    this.#unwatch = this.#context.events.watch(share, "receiver");
     // No event comes while nobody is found.
     this.#lookingTimer = setTimeout(() => this.#pace.now(), LOOKING_IS_LONG_MS + 1);
     share.on("files", () => this.#pace.request());
@@ -99,29 +143,31 @@ export class Download {
     this.#context.root.replaceChildren(this.#troubles.element, view.element);
     this.#pace.now();
     // The field that had the focus is gone.
-    if (password !== undefined) view.focus();
+    if (this.#options.password !== undefined) view.focus();
   }
 
   /** Resolves when the user accepts. Otherwise this attempt ends, and discards the share itself. */
   async #offer(files: readonly SharedFile[]): Promise<true> {
-    const { root, text } = this.#context;
+    const { root, text, events } = this.#context;
     const [isOnDisk] = await Promise.all([this.#hasDisk, this.#opened]);
     const limit = formatBytes(MEMORY_LIMIT_BYTES);
     const fits = isOnDisk || totalBytesOf(files) <= MEMORY_LIMIT_BYTES;
-    const obstacle = fits ? undefined : troubleNamed(text, "private-window", { limit });
+    const obstacle = () => (fits ? undefined : troubleNamed(text, "private-window", { limit }));
     return new Promise((resolve) => {
       if (this.#released) return;
-      this.#isOffering = true;
       const decide = (isAccepted: boolean): void => {
         if (!isAccepted) return this.#end({ type: "declined" }, "discard");
         resolve(true);
         this.#accept(isOnDisk);
       };
-      root.replaceChildren(this.#troubles.element, offerView(this.#context, { files, obstacle, decide }));
+      this.#offered = () => offerView(this.#context, { files, obstacle: obstacle(), decide });
+      root.replaceChildren(this.#troubles.element, this.#offered());
       // The heading, not "Accept": a key that was meant for the page must not start a download.
       root.querySelector("h2")?.focus();
+      if (fits) return events.offered(files);
       // Leaving tells the sender that nothing will be received here.
-      if (obstacle) void this.#release("discard");
+      void this.#release("discard");
+      events.failed(new RivuletError("storage-full", `A window without disk storage holds up to ${limit}.`));
     });
   }
 
@@ -129,7 +175,8 @@ export class Download {
     const { root, text } = this.#context;
     const view = this.#shown?.view;
     if (!view) return;
-    this.#isOffering = false;
+    this.#offered = undefined;
+    this.#isAccepted = true;
     if (!isOnDisk) this.#troubles.show(troubleNamed(text, "storage-unavailable"));
     view.setAccepted();
     root.replaceChildren(this.#troubles.element, view.element);
@@ -142,7 +189,11 @@ export class Download {
     const { share, view } = this.#shown;
     const { progress } = share;
     this.#troubles.showServer(progress);
-    if (this.#isOffering) return;
+    if (this.#offered) return;
+    if (this.#hasOldTexts && !view.isSaving) {
+      this.#hasOldTexts = false;
+      return this.redraw();
+    }
     view.show(progress, performance.now() - this.#openedAt);
     this.#title.setPrefix(titlePrefix(progress));
     this.#warning.set(progress.state === "receiving" || view.isSaving);
@@ -154,7 +205,7 @@ export class Download {
     if (this.#released || error === failure) return;
     if (error.code !== "password-wrong") return this.#troubles.show(troubleOf(this.#context.text, error));
     // A connected peer, or its list of files, shows that this password is right and another's is wrong.
-    if (peers.length > 0 || state === "seeding" || this.#isOffering) return;
+    if (peers.length > 0 || state === "seeding" || this.#offered) return;
     this.#end({ type: "password", wasWrong: true });
   }
 
@@ -178,6 +229,7 @@ export class Download {
   }
 
   #release(how: "stop" | "discard"): Promise<void> {
+    this.#unwatch?.();
     this.#pace.stop();
     clearTimeout(this.#lookingTimer);
     this.#warning.set(false);

@@ -12,7 +12,7 @@ export function passwordCard(
 ): HTMLElement {
   const field = new PasswordField(text);
   const label = html("span", {}, text("password.open"));
-  const submit = html("button", { type: "submit", class: "button primary" }, label);
+  const submit = html("button", { type: "submit", class: "button primary", part: "button primary" }, label);
   const form = html("form", { novalidate: "" }, field.element, submit);
   form.addEventListener("submit", (event) => {
     event.preventDefault();
@@ -21,7 +21,5 @@ export function passwordCard(
     field.focus();
   });
   field.complain(complaint);
-  // Once it is on the page.
-  queueMicrotask(() => field.focus());
   return endCard({ icon: ICON.lock, title: text("password.title"), text: text("password.ask") }, form);
 }

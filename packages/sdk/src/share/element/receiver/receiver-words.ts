@@ -16,10 +16,12 @@ export interface Search {
 
 /** The receiver's status. */
 export function receiverWords(text: Translate, progress: ShareProgress, search: Search): StateWords {
-  const { state, missingBytes, totalBytes } = progress;
+  const { state, missingBytes, totalBytes, peers, tracker } = progress;
   switch (state) {
     case "looking":
-      return looking(text, search);
+      return tracker === "down"
+        ? steadyWords("wait", text("receive.waiting"), text("receive.offline"))
+        : looking(text, search);
     case "checking":
     case "receiving":
     case "hashing": {
@@ -28,7 +30,8 @@ export function receiverWords(text: Translate, progress: ShareProgress, search: 
     }
     case "waiting": {
       const sizes = { missing: formatBytes(missingBytes), size: formatBytes(totalBytes) };
-      const detail = missingBytes > 0 ? text("receive.missing", sizes) : text("receive.idle");
+      const why = peers.length === 0 ? "receive.left" : "receive.missing";
+      const detail = missingBytes > 0 ? text(why, sizes) : text("receive.idle");
       const title = text("receive.waiting");
       return { tone: "wait", title, detail, spoken: `${title}. ${text("receive.idle")}` };
     }

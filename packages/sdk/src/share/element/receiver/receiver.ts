@@ -11,24 +11,42 @@ import { sendOwnLink } from "./send-own-link.ts";
 
 /** The screen of someone who has opened a link: the password, the download, and how that ended. */
 export class Receiver implements Screen {
+  readonly link: string;
   readonly #context: ScreenContext;
-  readonly #link: string;
   #download: Download | undefined;
+  #password: string | undefined;
+  /** What is shown in place of the download. */
+  #card: { readonly make: () => HTMLElement; readonly isFailure: boolean } | undefined;
 
   constructor(context: ScreenContext, link: string) {
     this.#context = context;
-    this.#link = link;
+    this.link = link;
+  }
+
+  get isRunning(): boolean {
+    return this.#download?.isRunning ?? false;
+  }
+
+  start(): void {
+    const { events, sharing } = this.#context;
+    events.opened(this.link);
     try {
-      if (context.sharing.readShareLink(link).needsPassword) this.#askPassword(false);
+      if (sharing.readShareLink(this.link).needsPassword) this.#askPassword(false);
       else this.#open(undefined);
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  /** A download resumes when its link is opened again. */
-  async mayStop(): Promise<boolean> {
-    return true;
+  redraw(): void {
+    if (this.#card) this.#context.root.replaceChildren(this.#card.make());
+    else this.#download?.redraw();
+  }
+
+  /** Tries again with another server or token, unless the sender was found without them. */
+  reconnect(): void {
+    if (this.#card?.isFailure) this.#context.restart();
+    else if (!this.#card && this.#download?.isLooking) this.#open(this.#password);
   }
 
   async stop(): Promise<void> {
@@ -37,25 +55,27 @@ export class Receiver implements Screen {
 
   #askPassword(wasWrong: boolean): void {
     const { text, announcer } = this.#context;
-    const complaint = wasWrong ? text("password.wrong") : "";
-    this.#showCard(passwordCard(text, complaint, (password) => this.#open(password)));
-    if (wasWrong) announcer.report(complaint);
+    const complaint = (): string => (wasWrong ? text("password.wrong") : "");
+    this.#showCard(() => passwordCard(text, complaint(), (password) => this.#open(password)));
+    if (wasWrong) announcer.report(complaint());
   }
 
   #open(password: string | undefined): void {
     const { root, text } = this.#context;
+    this.#card = undefined;
+    this.#password = password;
     root.replaceChildren(html("p", { class: "opening" }, text("receive.opening")));
     this.#download = new Download(this.#context, {
-      link: this.#link,
+      link: this.link,
       password,
-      // The attempt with the last password still has the disk.
+      // The last attempt still has the disk.
       after: this.#download?.stop(),
       onEnd: (end) => this.#end(end),
     });
   }
 
   #end(end: DownloadEnd): void {
-    const { text, restart } = this.#context;
+    const { text, restart, events } = this.#context;
     switch (end.type) {
       case "password":
         return this.#askPassword(end.wasWrong);
@@ -64,11 +84,13 @@ export class Receiver implements Screen {
       case "declined":
       case "deleted": {
         const [title, detail, again] = ENDINGS[end.type];
-        const buttons = buttonRow(
-          button(text(again), { kind: "primary" }, restart),
-          sendOwnLink(text, "plain"),
+        this.#showCard(() =>
+          endCard(
+            { icon: ICON.check, title: text(title), text: text(detail) },
+            buttonRow(button(text(again), { kind: "primary" }, restart), sendOwnLink(this.#context, "plain")),
+          ),
         );
-        return this.#showCard(endCard({ icon: ICON.check, title: text(title), text: text(detail) }, buttons));
+        return events.ended(end.type === "declined" ? "declined" : "stopped");
       }
       default:
         return end satisfies never;
@@ -76,16 +98,22 @@ export class Receiver implements Screen {
   }
 
   #fail(error: unknown): void {
-    const { text, restart } = this.#context;
-    const trouble = serverTroubleOf(text, error);
-    const retry =
-      trouble.code === "bad-link" ? [] : [button(text("common.retry"), { kind: "primary" }, restart)];
-    this.#showCard(troubleCard(trouble, ...retry, sendOwnLink(text, "plain")));
+    const { text, restart, events } = this.#context;
+    const make = (): HTMLElement => {
+      const trouble = serverTroubleOf(text, error);
+      const retry =
+        trouble.code === "bad-link" ? [] : [button(text("common.retry"), { kind: "primary" }, restart)];
+      return troubleCard(trouble, ...retry, sendOwnLink(this.#context, "plain"));
+    };
+    this.#showCard(make, true);
+    events.failed(error);
   }
 
-  #showCard(card: HTMLElement): void {
+  #showCard(make: () => HTMLElement, isFailure = false): void {
+    const card = make();
+    this.#card = { make, isFailure };
     this.#context.root.replaceChildren(card);
-    card.querySelector("h2")?.focus();
+    (card.querySelector("input") ?? card.querySelector("h2"))?.focus();
   }
 }
 

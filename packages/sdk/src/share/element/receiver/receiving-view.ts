@@ -4,10 +4,11 @@ import type { ReceivedShare } from "../../browser/api.ts";
 import type { ShareProgress } from "../../transfer/share.ts";
 import { totalBytesOf } from "../files/file-tree.ts";
 import { FilesView } from "../files/files-view.ts";
-import { ratioOf } from "../format.ts";
+import { joinFacts, ratioOf } from "../format.ts";
 import { button } from "../parts/button.ts";
 import { ICON } from "../parts/icon.ts";
 import { PeopleView } from "../parts/people-view.ts";
+import type { Roster } from "../parts/roster.ts";
 import { StateView } from "../parts/state-view.ts";
 import { streamsPicture } from "../parts/streams-picture.ts";
 import type { TroubleList } from "../parts/trouble-list.ts";
@@ -20,6 +21,7 @@ import { sendOwnLink } from "./send-own-link.ts";
 export interface ReceivingViewOptions {
   readonly share: ReceivedShare;
   readonly troubles: TroubleList;
+  readonly roster: Roster;
   readonly discard: () => void;
   /** Asks for the password again; undefined for a link without one. */
   readonly retype: (() => void) | undefined;
@@ -46,7 +48,7 @@ export class ReceivingView {
     this.#context = context;
     this.#options = options;
     this.#offer = html("p", { class: "offer" }, text("offer.intro"));
-    this.#people = new PeopleView(text, "receiver");
+    this.#people = new PeopleView(text, options.roster);
     this.#state = new StateView(announcer, text("receive.progress"), this.#offer);
     this.#again = button(text("common.retry"), { kind: "primary" }, restart);
     this.#state.element.prepend(streamsPicture(true));
@@ -57,7 +59,7 @@ export class ReceivingView {
       "div",
       { class: "ends" },
       button(text("delete.button"), { kind: "quiet", icon: ICON.cross }, options.discard),
-      sendOwnLink(text, "quiet"),
+      sendOwnLink(context, "quiet"),
     );
     this.element = html(
       "div",
@@ -115,7 +117,7 @@ export class ReceivingView {
       marksComplete: true,
       download: share.files.length > 1 ? ({ index }) => void save.downloadFile(index) : undefined,
     });
-    setText(this.#offer, `${shareTitle(text, share.files)} · ${formatBytes(totalBytesOf(share.files))}`);
+    setText(this.#offer, joinFacts([shareTitle(text, share.files), formatBytes(totalBytesOf(share.files))]));
     this.#saving.replaceChildren(save.element);
     this.#list.replaceChildren(this.#files.element);
   }

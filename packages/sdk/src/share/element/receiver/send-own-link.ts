@@ -1,8 +1,16 @@
 import { html } from "../../../platform/dom.ts";
-import type { Translate } from "../texts.ts";
+import { withoutToken } from "../page-links.ts";
+import type { ScreenContext } from "../sharing.ts";
 
-/** A link to this page without its fragment, where the element sends. */
-export function sendOwnLink(text: Translate, kind: "plain" | "quiet"): HTMLElement {
-  const [href = ""] = location.href.split("#");
-  return html("a", { class: `button ${kind}`, href }, text("send.own"));
+/** A link to this page without its token, where the element sends. */
+export function sendOwnLink({ text, navigate }: ScreenContext, kind: "plain" | "quiet"): HTMLElement {
+  const attributes = { class: `button ${kind}`, part: `button ${kind}`, href: withoutToken(location.href) };
+  const link = html("a", attributes, text("send.own"));
+  link.addEventListener("click", (event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+    // Loading the page again would close its dialog, and lose its state.
+    event.preventDefault();
+    navigate(undefined);
+  });
+  return link;
 }

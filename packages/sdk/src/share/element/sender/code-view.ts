@@ -11,18 +11,27 @@ const TICK_MS = 1000;
 /** A one-time code for the link, made on request: for a receiver whom no link reaches. */
 export class CodeView {
   readonly element = html("div", { class: "code-view" });
+  readonly #address: string;
   readonly #open: () => Promise<ShareCode>;
   readonly #context: ScreenContext;
   readonly #shown = html("div", { class: "code-shown" });
   /** One button for every state, so that it keeps the focus. */
   readonly #button = button("", {}, () => void this.#press());
+  /** Shows the present state. */
+  #draw = (): void => this.#showInvitation();
   #state: "idle" | "opening" | ShareCode | "closed" = "idle";
 
-  constructor(context: ScreenContext, open: () => Promise<ShareCode>) {
+  /** `page` is where the receiver types the code. */
+  constructor(context: ScreenContext, page: URL, open: () => Promise<ShareCode>) {
+    this.#address = page.host + page.pathname + page.search + page.hash;
     this.#open = open;
     this.#context = context;
     this.element.append(this.#shown, this.#button);
-    this.#showInvitation();
+    this.#draw();
+  }
+
+  redraw(): void {
+    this.#draw();
   }
 
   /** The share has ended. */
@@ -39,12 +48,12 @@ export class CodeView {
     this.#label("code.getting");
     try {
       await this.#serve(await this.#open());
-      this.#showOutcome("done", text("code.accepted"));
+      this.#end("done", () => text("code.accepted"));
     } catch (error) {
-      const { code, text: message } = serverTroubleOf(text, error);
-      if (code === "aborted") this.#showInvitation();
-      else if (code === "code-wrong") this.#showOutcome("bad", text("code.guessed"));
-      else this.#showOutcome(code === "code-expired" ? "over" : "bad", message);
+      const { code } = serverTroubleOf(text, error);
+      if (code === "aborted") this.#show(() => this.#showInvitation());
+      else if (code === "code-wrong") this.#end("bad", () => text("code.guessed"));
+      else this.#end(code === "code-expired" ? "over" : "bad", () => serverTroubleOf(text, error).text);
     }
     if (!this.#isClosed) this.#state = "idle";
   }
@@ -61,21 +70,25 @@ export class CodeView {
     const left = html("p", { class: "hint", role: "timer" });
     const tick = (): void =>
       setText(left, text("code.expires", { time: minutesAndSeconds(offer.expiresAt - Date.now()) }));
-    const where = html("strong", {}, location.host + location.pathname);
-    this.#shown.replaceChildren(
-      html(
-        "p",
-        { class: "code", translate: "no" },
-        ...parts.flatMap((part) => [html("span", {}, part), " "]),
-      ),
-      html("p", { class: "hint" }, text("code.where"), " ", where),
-      left,
+    const code = html(
+      "p",
+      { class: "code", part: "code", dir: "ltr", translate: "no" },
+      ...parts.flatMap((part) => [html("span", {}, part), " "]),
     );
-    this.#label("code.cancel");
+    const where = html("strong", { dir: "ltr" }, this.#address);
+    this.#show(() => {
+      this.#shown.replaceChildren(code, html("p", { class: "hint" }, text("code.where"), " ", where), left);
+      this.#label("code.cancel");
+      tick();
+    });
     this.#context.announcer.report(text("code.spoken", { code: parts.join(", ") }));
-    tick();
     const timer = setInterval(tick, TICK_MS);
     await offer.done.finally(() => clearInterval(timer));
+  }
+
+  #show(draw: () => void): void {
+    this.#draw = draw;
+    draw();
   }
 
   #showInvitation(): void {
@@ -83,11 +96,13 @@ export class CodeView {
     this.#label("code.show");
   }
 
-  #showOutcome(tone: "done" | "over" | "bad", message: string): void {
+  #end(tone: "done" | "over" | "bad", message: () => string): void {
     const sign = icon(tone === "done" ? ICON.check : ICON.alert);
-    this.#shown.replaceChildren(html("p", { class: "code-outcome", "data-tone": tone }, sign, message));
-    this.#label("code.showNew");
-    this.#context.announcer.report(message);
+    this.#show(() => {
+      this.#shown.replaceChildren(html("p", { class: "code-outcome", "data-tone": tone }, sign, message()));
+      this.#label("code.showNew");
+    });
+    this.#context.announcer.report(message());
   }
 
   #label(key: TextKey): void {

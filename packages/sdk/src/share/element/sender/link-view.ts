@@ -2,7 +2,6 @@ import { html } from "../../../platform/dom.ts";
 import { button, setLabel } from "../parts/button.ts";
 import { ICON, icon } from "../parts/icon.ts";
 import type { ScreenContext } from "../sharing.ts";
-import { qrCode } from "./qr-code.ts";
 
 const COPIED_FOR_MS = 2500;
 
@@ -11,11 +10,9 @@ export interface LinkViewOptions {
   readonly hasPassword: boolean;
   /** What the link leads to, for the program that it is handed to. */
   readonly title: string;
-  /** Where a short code for it is shown. */
-  readonly code: HTMLElement;
 }
 
-/** The link, and every way to hand it over. */
+/** The link, and the buttons that copy or share it. */
 export class LinkView {
   readonly element: HTMLElement;
   readonly #copy: HTMLButtonElement;
@@ -23,17 +20,25 @@ export class LinkView {
   readonly #context: ScreenContext;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(context: ScreenContext, { link, hasPassword, title, code }: LinkViewOptions) {
+  constructor(context: ScreenContext, { link, hasPassword, title }: LinkViewOptions) {
     const { text } = context;
     this.#context = context;
-    this.#field = html("input", { class: "field", id: "link", type: "text", readonly: "", value: link });
+    this.#field = html("input", {
+      class: "field",
+      part: "field",
+      id: "link",
+      type: "text",
+      dir: "ltr",
+      readonly: "",
+      value: link,
+    });
     this.#field.addEventListener("focus", () => this.#field.select());
     this.#copy = button(text("link.copy"), { icon: ICON.copy, kind: "primary" }, () => void this.#copyLink());
     const buttons = html("div", { class: "buttons" }, this.#copy);
     this.element = html(
       "section",
-      { class: "card-box link-box", "aria-labelledby": "link-title" },
-      html("h3", { id: "link-title" }, html("label", { for: "link" }, text("link.title"))),
+      { class: "card-box link-box", part: "card link", "aria-labelledby": "link-title" },
+      html("h2", { id: "link-title" }, html("label", { for: "link" }, text("link.title"))),
       this.#field,
       buttons,
     );
@@ -42,16 +47,7 @@ export class LinkView {
       buttons.append(button(text("link.share"), { icon: ICON.send }, pass));
     }
     const note = text(hasPassword ? "link.anyoneWithPassword" : "link.anyone");
-    this.element.append(
-      html("p", { class: "hint" }, ...(hasPassword ? [icon(ICON.lock)] : []), note),
-      code,
-      html(
-        "figure",
-        {},
-        qrCode(link, text("link.qr")),
-        html("figcaption", { class: "hint" }, text("link.scan")),
-      ),
-    );
+    this.element.append(html("p", { class: "hint" }, ...(hasPassword ? [icon(ICON.lock)] : []), note));
   }
 
   focus(): void {

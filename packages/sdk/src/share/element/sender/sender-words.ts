@@ -7,15 +7,16 @@ import type { Translate } from "../texts.ts";
 
 /** The sender's status. */
 export function senderWords(text: Translate, progress: ShareProgress): StateWords {
-  const { state, error, peers, bytesPerSecond, uploadedBytes, doneBytes, totalBytes } = progress;
+  const { state, error, peers, tracker, bytesPerSecond, uploadedBytes, doneBytes, totalBytes } = progress;
   const rate = bytesPerSecond > 0 ? [formatRate(bytesPerSecond)] : [];
   if (state === "failed") return failedWords(text, error);
   if (state === "stopped") return steadyWords("wait", text("send.stopped"), text("send.stoppedDetail"));
   if (state === "hashing") {
+    const note = text(tracker === "down" ? "send.offline" : "send.linkWorks");
     return {
-      ...steadyWords("busy", text("send.reading"), text("send.linkWorks")),
+      ...steadyWords("busy", text("send.reading"), note),
       title: `${text("send.reading")}: ${percentOf(ratioOf(doneBytes, totalBytes))}%`,
-      detail: `${sideBySide([formatPart(text, doneBytes, totalBytes), ...rate])}. ${text("send.linkWorks")}`,
+      detail: `${sideBySide([formatPart(text, doneBytes, totalBytes), ...rate])}. ${note}`,
     };
   }
   const sent = uploadedBytes > 0 ? [text("send.sent", { size: formatBytes(uploadedBytes) })] : [];
@@ -25,6 +26,7 @@ export function senderWords(text: Translate, progress: ShareProgress): StateWord
     detail: sideBySide(facts),
     spoken: title,
   });
+  if (peers.length === 0 && tracker === "down") return words("wait", text("send.offline"));
   if (peers.length === 0) return words("wait", text(uploadedBytes > 0 ? "send.nobody" : "send.ready"));
   const incomplete = peers.filter(({ complete }) => complete < 1);
   if (incomplete.length === 0) return words("done", text("send.done", { count: peers.length }));

@@ -1,24 +1,27 @@
 import { html } from "../../../platform/dom.ts";
 import type { SentShare } from "../../browser/api.ts";
-import type { ShareCode } from "../../code/offer.ts";
 import type { ShareProgress } from "../../transfer/share.ts";
 import { FilesView } from "../files/files-view.ts";
 import { ratioOf } from "../format.ts";
 import { button } from "../parts/button.ts";
 import { ICON } from "../parts/icon.ts";
 import { PeopleView } from "../parts/people-view.ts";
+import type { Roster } from "../parts/roster.ts";
 import { StateView } from "../parts/state-view.ts";
 import { shareTitle } from "../share-title.ts";
 import type { ScreenContext } from "../sharing.ts";
 import type { Translate } from "../texts.ts";
-import { CodeView } from "./code-view.ts";
+import type { CodeView } from "./code-view.ts";
 import { LinkView } from "./link-view.ts";
+import { qrCode } from "./qr-code.ts";
 import { senderWords } from "./sender-words.ts";
 
 export interface SendingViewOptions {
   readonly share: SentShare;
   readonly hasPassword: boolean;
-  readonly offerCode: () => Promise<ShareCode>;
+  readonly link: string;
+  readonly code: CodeView;
+  readonly roster: Roster;
   readonly stop: () => void;
   /** Back to the same files, to make a new link for them. */
   readonly sendAgain: () => void;
@@ -32,7 +35,6 @@ export class SendingView {
   readonly #side: HTMLElement;
   readonly #state: StateView;
   readonly #link: LinkView;
-  readonly #code: CodeView;
   readonly #people: PeopleView;
   readonly #files: FilesView;
   readonly #keepOpen: HTMLElement;
@@ -41,18 +43,12 @@ export class SendingView {
 
   constructor(context: ScreenContext, options: SendingViewOptions) {
     const { text, announcer } = context;
-    const { share, hasPassword } = options;
+    const { share, link, hasPassword, code, roster } = options;
     this.#text = text;
-    this.#people = new PeopleView(text, "sender");
+    this.#people = new PeopleView(text, roster);
     this.#keepOpen = html("p", { class: "keep-open" }, text("send.keepOpen"));
     this.#state = new StateView(announcer, text("send.reading"));
-    this.#code = new CodeView(context, options.offerCode);
-    this.#link = new LinkView(context, {
-      link: share.link,
-      hasPassword,
-      title: shareTitle(text, share.files),
-      code: this.#code.element,
-    });
+    this.#link = new LinkView(context, { link, hasPassword, title: shareTitle(text, share.files) });
     this.#files = new FilesView(share.files, { text, marksComplete: false });
     this.#stop = button(text("send.stop"), { icon: ICON.cross }, options.stop);
     this.#again = button(text("send.again"), { kind: "primary" }, options.sendAgain);
@@ -64,10 +60,13 @@ export class SendingView {
       button(text("send.other"), {}, options.sendOther),
     );
     this.#state.element.append(this.#keepOpen, buttons);
-    this.#side = html("div", { class: "side" }, this.#link.element);
+    const caption = html("figcaption", { class: "hint" }, text("link.scan"));
+    const qr = html("figure", { part: "qr-code" }, qrCode(link, text("link.qr")), caption);
+    this.#side = html("div", { class: "side card-box handover", part: "card handover" }, code.element, qr);
     this.element = html(
       "div",
       { class: "share-open" },
+      this.#link.element,
       this.#state.element,
       this.#side,
       html("div", { class: "main-column" }, this.#people.element, this.#files.element),
@@ -83,11 +82,6 @@ export class SendingView {
     this.#again.focus();
   }
 
-  /** Ends the code, if one is open. */
-  close(): void {
-    this.#code.close();
-  }
-
   show(progress: ShareProgress): void {
     const isHashing = progress.state === "hashing";
     const isOver = progress.state === "stopped" || progress.state === "failed";
@@ -101,7 +95,7 @@ export class SendingView {
     this.#keepOpen.hidden = isOver;
     // A link that leads nowhere should not be handed on.
     this.#side.hidden = isOver;
-    if (isOver) this.#code.close();
+    this.#link.element.hidden = isOver;
     this.#people.element.hidden = isOver;
   }
 }

@@ -37,7 +37,11 @@ export class StagingView {
   readonly #full: HTMLElement;
 
   constructor(text: Translate, actions: StagingActions) {
-    this.element = html("section", { class: "card-box staging", "aria-label": text("choose.label") });
+    this.element = html("section", {
+      class: "card-box staging",
+      part: "card chooser",
+      "aria-label": text("choose.label"),
+    });
     this.#text = text;
     this.#password = new PasswordField(text);
     this.#reading = html("p", { class: "hint reading", role: "status", hidden: "" }, text("choose.scanning"));
@@ -46,7 +50,7 @@ export class StagingView {
     this.#send = button(text("choose.submit"), { kind: "primary" }, () => this.#pressSend());
     this.#empty = html(
       "div",
-      { class: "empty" },
+      { class: "empty", part: "drop-zone" },
       streamsPicture(false),
       html(
         "h2",
@@ -69,6 +73,7 @@ export class StagingView {
       button(text("choose.addFolder"), { icon: ICON.plus }, addFolder),
     );
     this.#wantsPassword.addEventListener("change", () => this.#showPassword(true));
+    this.#password.onEnter(() => this.#send.click());
     this.#full = html(
       "div",
       { class: "full" },
@@ -79,6 +84,17 @@ export class StagingView {
       this.#options(),
       this.#send,
     );
+    this.#showPassword(false);
+  }
+
+  /** Undefined if none is required. */
+  get password(): string | undefined {
+    return this.#wantsPassword.checked ? this.#password.value : undefined;
+  }
+
+  set password(password: string | undefined) {
+    this.#wantsPassword.checked = password !== undefined;
+    this.#password.value = password ?? "";
     this.#showPassword(false);
   }
 
@@ -127,8 +143,7 @@ export class StagingView {
   }
 
   #pressSend(): void {
-    if (!this.#wantsPassword.checked) return this.#actions.send(undefined);
-    if (this.#password.value !== "") return this.#actions.send(this.#password.value);
+    if (this.password !== "") return this.#actions.send(this.password);
     this.#password.complain(this.#text("password.empty"));
     this.#password.focus();
   }

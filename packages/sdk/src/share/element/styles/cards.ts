@@ -19,7 +19,8 @@ export const CARDS = `
   color: var(--_ink);
 }
 
-.card-box h3 {
+.card-box h3,
+.link-box h2 {
   font-size: 1.05em;
   line-height: 1.4;
   letter-spacing: -0.01em;
@@ -82,18 +83,13 @@ export const CARDS = `
   gap: 16px;
   max-inline-size: 544px;
   margin: clamp(16px, 6vh, 64px) auto 0;
-  padding: clamp(28px, 5vw, 48px) clamp(20px, 5vw, 48px);
+  padding: clamp(28px, 5cqi, 48px) clamp(20px, 5cqi, 48px);
   box-shadow: var(--_shadow);
   text-align: center;
 }
 
 .end h2 {
   font-size: 1.55em;
-}
-
-.end h2:focus,
-.state h2:focus {
-  outline: none;
 }
 
 .end > p {

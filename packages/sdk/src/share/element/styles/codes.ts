@@ -6,11 +6,6 @@ export const CODES = `
   gap: 10px;
 }
 
-.code-view {
-  padding-block: 16px 4px;
-  border-block-start: 1px solid var(--_line);
-}
-
 .code-shown strong {
   display: block;
   color: var(--_ink);

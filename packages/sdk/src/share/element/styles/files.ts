@@ -13,7 +13,6 @@ export const FILES = `
   align-items: center;
   inline-size: 100%;
   min-block-size: 44px;
-  text-align: start;
 }
 
 .file-row > .icon {
@@ -53,7 +52,10 @@ export const FILES = `
 
 .name {
   display: flex;
-  min-inline-size: 0;
+  /* Beside its icon, whichever its own direction is. */
+  justify-self: start;
+  max-inline-size: 100%;
+  text-align: start;
 }
 
 .name.wraps {
@@ -63,8 +65,6 @@ export const FILES = `
   line-clamp: 2;
   overflow: hidden;
   overflow-wrap: anywhere;
-  /* Also what is written from right to left begins where the other names do: the list is one column. */
-  text-align: left;
 }
 
 .name-head {
@@ -91,6 +91,7 @@ export const FILES = `
   background: none;
   color: inherit;
   font: inherit;
+  text-align: inherit;
   cursor: pointer;
 }
 
@@ -107,6 +108,10 @@ export const FILES = `
 
 .fold[aria-expanded="true"] > .icon {
   rotate: 90deg;
+}
+
+.fold[aria-expanded="false"] > .icon:dir(rtl) {
+  rotate: 180deg;
 }
 
 .file-list .more .button {

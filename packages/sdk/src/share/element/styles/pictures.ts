@@ -3,8 +3,12 @@ export const PICTURES = `
 .veil {
   position: absolute;
   inset: 0;
-  display: grid;
+  display: none;
   pointer-events: none;
+}
+
+.dropping .veil {
+  display: grid;
 }
 
 .veil div {

@@ -29,6 +29,13 @@ export const THEME = `
   display: none;
 }
 
+/* A size container has no width of its own. In this grid it asks for 600 px, and shrinks where there is less, like an image. */
+.frame {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  text-align: start;
+}
+
 .root {
   ${colours((light) => light)}
   --_radius: var(--rivulet-radius, 14px);
@@ -42,11 +49,14 @@ export const THEME = `
   --_warn-line: color-mix(in srgb, #de8a2d 50%, var(--_surface));
   --_shadow: 0 1px 2px rgb(0 0 0 / 6%), 0 10px 30px -12px rgb(0 0 0 / 18%);
   position: relative;
+  inline-size: 100%;
   max-inline-size: 1152px;
   margin-inline: auto;
   container-type: inline-size;
+  contain-intrinsic-inline-size: 600px;
   line-height: 1.5;
-  text-align: start;
+  text-align: -webkit-match-parent;
+  text-align: match-parent;
 }
 
 @supports (color: light-dark(red, red)) {
@@ -71,6 +81,19 @@ ul {
   list-style: none;
 }
 
+/* Each text has its own direction, and the page's alignment: a right-to-left page may have English texts. */
+h2,
+h3,
+p,
+label,
+strong,
+figcaption,
+.button > span,
+.size,
+.person {
+  unicode-bidi: plaintext;
+}
+
 h2 {
   line-height: 1.15;
   letter-spacing: -0.02em;
@@ -81,9 +104,13 @@ h2 {
   display: none !important;
 }
 
-:focus-visible {
+:focus-visible:not([tabindex="-1"]) {
   outline: 2px solid var(--_accent);
   outline-offset: 3px;
+}
+
+[tabindex="-1"] {
+  outline: none;
 }
 
 @media (prefers-reduced-motion: reduce) {

@@ -9,13 +9,13 @@ export const TRANSFER = `
 
 .share-open {
   display: grid;
-  grid-template: "state" auto "side" auto "main" auto / minmax(0, 1fr);
+  grid-template: "link" auto "state" auto "side" auto "main" auto / minmax(0, 1fr);
   align-items: start;
   gap: 20px;
 }
 
 .share-open.receiving {
-  grid-template-areas: "state" "main" "side";
+  grid-template: "state" auto "main" auto "side" auto / minmax(0, 1fr);
 }
 
 .share-open.over {
@@ -24,7 +24,7 @@ export const TRANSFER = `
 
 @container (min-width: 832px) {
   .share-open {
-    grid-template: "side state" auto "side main" 1fr / minmax(0, 368px) minmax(0, 1fr);
+    grid-template: "link state" auto "side main" auto / minmax(0, 368px) minmax(0, 1fr);
   }
 
   .share-open.receiving {
@@ -34,6 +34,8 @@ export const TRANSFER = `
 
 .share-open > .state {
   grid-area: state;
+  align-self: stretch;
+  align-content: center;
 }
 
 .side {
@@ -65,7 +67,7 @@ export const TRANSFER = `
 .state {
   display: grid;
   gap: 10px;
-  padding: clamp(20px, 3vw, 32px);
+  padding: clamp(20px, 3cqi, 32px);
   border: 1px solid var(--_line);
   border-radius: calc(var(--_radius) * 1.4);
   background: var(--_surface);
@@ -84,7 +86,7 @@ export const TRANSFER = `
 }
 
 .state h2 {
-  font-size: clamp(1.4em, 1em + 1.6vw, 1.9em);
+  font-size: clamp(1.4em, 1em + 1.6cqi, 1.9em);
   overflow-wrap: anywhere;
 }
 
@@ -140,6 +142,9 @@ export const TRANSFER = `
 
 .link-box {
   display: grid;
+  grid-area: link;
+  align-self: stretch;
+  align-content: center;
   gap: 12px;
 }
 
@@ -162,7 +167,7 @@ export const TRANSFER = `
   gap: 7px;
 }
 
-.link-box figure {
+.handover figure {
   display: grid;
   justify-items: center;
   gap: 8px;
@@ -189,7 +194,7 @@ export const TRANSFER = `
 
 .alone .state {
   justify-items: center;
-  padding-block: clamp(32px, 6vw, 52px);
+  padding-block: clamp(32px, 6cqi, 52px);
   text-align: center;
 }
 
