@@ -7,7 +7,17 @@ import { optionsPage } from "./options.ts";
 
 export const FOLDER = "docs/reference";
 
-/** The text of each page of the reference, by its path from the root. */
+/** The titles of the pages in that folder that are written by hand. */
+const WRITTEN = {
+  "cli-output": "Output of `rivulet`",
+  "data-rivulet": "The attribute `data-rivulet`",
+  "page-behaviour": "What a page requests and keeps",
+  "manifest-service": "Limits of the manifest service",
+  tokens: "Tokens",
+};
+export const WRITTEN_PAGES = Object.keys(WRITTEN).map((name) => `${FOLDER}/${name}.md`);
+
+/** The text of each generated page of the reference, by its path from the root. */
 export async function referencePages(): Promise<Map<string, string>> {
   const pages = {
     options: optionsPage(),
@@ -21,6 +31,7 @@ export async function referencePages(): Promise<Map<string, string>> {
     "# Reference",
     "Sizes are in bytes and durations in milliseconds. Signatures are shortened; each type links to its commented source.",
     ...Object.entries(pages).map(([name, [title = ""]]) => `- [${title.slice(2)}](${name}.md)`),
+    ...Object.entries(WRITTEN).map(([name, title]) => `- [${title}](${name}.md)`),
   ];
   return new Map(
     Object.entries({ README, ...pages }).map(([name, blocks]) => [`${FOLDER}/${name}.md`, page(blocks)]),

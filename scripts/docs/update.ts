@@ -1,10 +1,10 @@
 // npm run docs
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../root.mjs";
-import { FOLDER, referencePages } from "./reference.ts";
+import { FOLDER, referencePages, WRITTEN_PAGES } from "./reference.ts";
 
 const pages = await referencePages();
-rmSync(join(root, FOLDER), { recursive: true, force: true });
-mkdirSync(join(root, FOLDER));
+for (const name of readdirSync(join(root, FOLDER)))
+  if (!WRITTEN_PAGES.includes(`${FOLDER}/${name}`)) rmSync(join(root, FOLDER, name));
 for (const [file, text] of pages) writeFileSync(join(root, file), text);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SIGNAL_ERROR_CODES } from "@rivulet/sdk/protocol";
 import { COMMANDS } from "#sdk/cli/command-line.ts";
 import { ATTRIBUTE_NAMES, attributeName } from "#sdk/page/script-attributes.ts";
-import { FOLDER, referencePages } from "../../scripts/docs/reference.ts";
+import { FOLDER, referencePages, WRITTEN_PAGES } from "../../scripts/docs/reference.ts";
 import { filesMatching, read } from "./pages.ts";
 
 const pages = await referencePages();
@@ -13,7 +13,7 @@ const publicTypes = read("test/api/sdk.txt") + read("test/api/signaling.txt");
 
 test("the reference is up to date", () => {
   const advice = "Run `npm run docs`, and commit the result.";
-  assert.deepEqual(filesMatching(FOLDER).sort(), [...pages.keys()].sort(), advice);
+  assert.deepEqual(filesMatching(FOLDER).sort(), [...pages.keys(), ...WRITTEN_PAGES].sort(), advice);
   for (const [file, text] of pages) assert.ok(read(file) === text, `${file} is stale. ${advice}`);
 });
 

@@ -149,7 +149,7 @@ export function assertSame(
 }
 
 /**
- * A limit that docs/site.md states: a response that the Service Worker constructs has the type `basic`, also for another
+ * A limit in docs/reference/page-behaviour.md: a response that the Service Worker constructs has the type `basic`, also for another
  * origin. Returns the visit with the type `cors` in its place.
  */
 export function withCorsType(file: GeneratedFile, { seen, load }: Visit): Visit {

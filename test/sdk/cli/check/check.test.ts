@@ -268,6 +268,6 @@ test("wrong usage ends with 2, and repeats no secret", async () => {
 });
 
 test("the docs explain every check", () => {
-  const docs = readFileSync(new URL("../../../../docs/cli.md", import.meta.url), "utf8");
+  const docs = readFileSync(new URL("../../../../docs/reference/cli-output.md", import.meta.url), "utf8");
   for (const id of CHECK_IDS) assert.match(docs, new RegExp(`^\\| \`${id}\` `, "m"));
 });
