@@ -27,3 +27,10 @@ test("one table explains the flags of that command", () => {
 test("no page copies Rivulet's scripts by a path that only one kind of install has", () => {
   assert.deepEqual(placesOf(/node_modules\/(@rivulet\/sdk|rivulet)\/\S*dist/), []);
 });
+
+test("one guide has each of the snippets that several need", () => {
+  for (const snippet of [/new SignJWT\(/, /^caddy reverse-proxy /, /testsrc2.* -t \d/]) {
+    const guides = placesOf(snippet).filter((page) => page.startsWith("docs/"));
+    assert.equal(new Set(guides).size, 1, `Link to one page that has ${snippet}: ${guides.join(", ")}`);
+  }
+});
