@@ -1,7 +1,6 @@
 import { posix } from "node:path";
 import ts from "@typescript/typescript6";
 import { REASON_TEXTS } from "#sdk/protocol/signaling/reason-texts.ts";
-import { DEFAULT_TEXTS } from "#sdk/share/element/default-texts.ts";
 import { described, type Named } from "./declarations.ts";
 import { code, item } from "./markdown.ts";
 import { declarationOf, exportsOf, read, SDK, SIGNALING } from "./source.ts";
@@ -59,12 +58,9 @@ export function apiPages(): Record<string, string[]> {
     vite: entryPage("Vite plugin", ["./vite"]),
     share: [
       ...entryPage("File sharing API", ["./share"]),
-      ...inFull(take(`${SDK}/share/element/api.ts`, ["ShareElement"])),
-    ],
-    "share-texts": [
-      "# Texts of the share element",
-      "The keys and defaults of the texts that [a site can replace](../sharing.md#texts). `{message}` is the error's own English message, and every `error.` text can use it.",
-      ...Object.entries(DEFAULT_TEXTS).map(([key, text]) => item(code(key), code(JSON.stringify(text)))),
+      ...inFull(
+        take(`${SDK}/share/element/api.ts`, ["ShareElement", "ShareElementEvents", "ShareRole", "ShareEnd"]),
+      ),
     ],
     rooms: entryPage("Room API", ["./room", "./room-node"]),
     calls: entryPage("Call API", ["./call"]),

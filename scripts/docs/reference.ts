@@ -1,3 +1,4 @@
+import { DEFAULT_TEXTS } from "#sdk/share/element/default-texts.ts";
 import { apiPages } from "./api.ts";
 import { errorsPage } from "./errors.ts";
 import { commandPage, serverPage } from "./flags.ts";
@@ -32,8 +33,10 @@ export async function referencePages(): Promise<Map<string, string>> {
     "Sizes are in bytes and durations in milliseconds. Signatures are shortened; each type links to its commented source.",
     ...Object.entries(pages).map(([name, [title = ""]]) => `- [${title.slice(2)}](${name}.md)`),
     ...Object.entries(WRITTEN).map(([name, title]) => `- [${title}](${name}.md)`),
+    "- [Texts of the share element](share-texts.json), to copy and translate",
   ];
-  return new Map(
+  const files = new Map(
     Object.entries({ README, ...pages }).map(([name, blocks]) => [`${FOLDER}/${name}.md`, page(blocks)]),
   );
+  return files.set(`${FOLDER}/share-texts.json`, `${JSON.stringify(DEFAULT_TEXTS, undefined, 2)}\n`);
 }

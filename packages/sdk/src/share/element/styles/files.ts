@@ -1,4 +1,4 @@
-/** The list of files, and the layout for phones. */
+/** The list of files. */
 export const FILES = `
 .file-list .file-list {
   padding-inline-start: 20px;
@@ -133,47 +133,5 @@ export const FILES = `
 
 .found:empty {
   display: none;
-}
-
-@container (max-width: 480px) {
-  /* Its icon is enough where the names need the room; its name is still there for those who listen. */
-  .row-end .button span {
-    display: none;
-  }
-
-  .row-end .button {
-    min-inline-size: 44px;
-  }
-
-  .card-box {
-    padding-inline: 16px;
-  }
-
-  .state .buttons .button {
-    flex: 1 1 auto;
-    padding-inline: 13px;
-  }
-
-  .empty .buttons .button,
-  .end .buttons .button {
-    flex: 1 1 auto;
-  }
-
-  .file-row {
-    grid-template-columns: auto minmax(0, 1fr) auto;
-    padding-block: 6px;
-  }
-
-  .file-row > .size {
-    grid-column: 2;
-    grid-row: 2;
-    margin: 0;
-    white-space: normal;
-  }
-
-  .row-end {
-    grid-column: 3;
-    grid-row: 1 / 3;
-  }
 }
 `;
