@@ -90,7 +90,7 @@ describe("what a user selected", () => {
     });
   });
 
-  it("consists of the dropped files, through handles when the browser has them", async () => {
+  it("consists of the dropped files, through handles when there are no entries", async () => {
     await inFolder(async (folder) => {
       await put(folder, "trip/a.txt", bytesFor(1, 10));
       const trip = await folder.getDirectoryHandle("trip");
@@ -102,7 +102,7 @@ describe("what a user selected", () => {
     });
   });
 
-  it("consists of the dropped files, through entries when there are no handles", async () => {
+  it("consists of the dropped files, through entries", async () => {
     const names = Array.from({ length: 250 }, (_, at) => `${1000 + at}.txt`);
     const folder = entryOf("trip", [
       entryOf("a.txt"),

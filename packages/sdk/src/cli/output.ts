@@ -21,7 +21,7 @@ export interface Output {
 /** One line of JSON. */
 interface OutputEvent {
   readonly type:
-    | ("link" | "files" | "received" | "done")
+    | ("link" | "skipped" | "files" | "received" | "done")
     | ("code" | "code-accepted")
     | ("checked" | "stream" | "track" | "listening" | "signaling" | "viewers")
     | ("problem" | "stopped" | "error");

@@ -80,7 +80,7 @@ async function send({ values, positionals: paths, terminal }: Call<typeof ARGUME
     const renew = code && !isStdinData && process.stdin.isTTY ? newCode : undefined;
     if (code) defer(showCodes(code, { page, signal, output, renew }));
     const leftOut = leftOutSentence(source);
-    if (leftOut) output.print(leftOut);
+    if (leftOut) output.report({ type: "skipped", ...source.skipped }, leftOut);
     defer(warnOfBadConnection(share, { signal, platform, output }));
     const { stopped, stop } = stopOnSignal();
     defer(stop);
@@ -133,10 +133,23 @@ function readInput({ path, name }: Input, output: Output): Promise<FileSource> {
   return openSpooledSource(isStdin ? standardInput() : pipe, { name, folder: tmpdir() });
 }
 
+/** More are counted; `--json` has them all. */
+const NAMED_SKIPS = 10;
+
 /** Undefined when nothing was left out. */
-export function leftOutSentence({ hiddenCount, skippedLinks }: FileSource): string | undefined {
-  if (hiddenCount + skippedLinks === 0) return undefined;
-  return `Skipped ${counted(hiddenCount, "dotfile")} and ${counted(skippedLinks, "symbolic link")} to outside the folder.`;
+export function leftOutSentence({ skipped: { dotfiles, links } }: FileSource): string | undefined {
+  const sentence = (paths: readonly string[], noun: string, which: string): string[] => {
+    const names = paths.slice(0, NAMED_SKIPS).map((path) => `"${path}"`);
+    if (paths.length > NAMED_SKIPS) names.push(`and ${paths.length - NAMED_SKIPS} more`);
+    return paths.length === 0
+      ? []
+      : [`Skipped ${counted(paths.length, noun)} ${which}: ${names.join(", ")}.`];
+  };
+  const sentences = [
+    ...sentence(dotfiles, "dotfile", "(`rivulet send --hidden` includes them)"),
+    ...sentence(links, "symbolic link", "(broken, circular, or to outside the folder)"),
+  ];
+  return sentences.join(" ") || undefined;
 }
 
 /** A receiver stays connected for several times as long after it has everything. */

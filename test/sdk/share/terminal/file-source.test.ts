@@ -60,7 +60,7 @@ describeShareSource("files of a disk as a source", {
       };
     });
     return {
-      source: new FileSource({ files, folders: [], hiddenCount: 0, skippedLinks: 0, leftOut: [] }),
+      source: new FileSource({ files, folders: [], skipped: { dotfiles: [], links: [] }, leftOut: [] }),
       change: async (path) => {
         writeFileSync(join(root, path), new Uint8Array(statSync(join(root, path)).size));
         utimesSync(join(root, path), 7, 7);
@@ -84,7 +84,10 @@ test("a folder keeps its name, without names that start with a dot and links tha
   const source = await openFileSource([join(root, "trip/"), join(root, "out.txt")]);
   const paths = source.files.map(({ path }) => path);
   assert.deepEqual(paths, ["trip/b.txt", "trip/day 2/a.txt", "trip/inside.txt", "trip/notes.txt", "out.txt"]);
-  assert.deepEqual([source.hiddenCount, source.skippedLinks], [3, 1]);
+  assert.deepEqual(source.skipped, {
+    dotfiles: ["trip/..notes", "trip/.git", "trip/.secret"],
+    links: ["trip/link.txt"],
+  });
   assert.equal(source.files[0]?.modifiedAt, Math.floor(statSync(join(root, "trip/b.txt")).mtimeMs));
   await source.close();
 });
@@ -159,7 +162,7 @@ test("empty folders and executable files are listed, and what is no file is repo
     source.leftOut.map(({ message }) => message),
     ['"project/socket" is left out: it is not a regular file.'],
   );
-  assert.equal(source.skippedLinks, 1);
+  assert.equal(source.skipped.links.length, 1);
   await source.close();
 });
 

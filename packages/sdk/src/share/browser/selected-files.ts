@@ -1,7 +1,8 @@
+import { KIB } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import type { RivuletError } from "../../base/errors.ts";
 import { isInstance } from "../../base/realms.ts";
-import { byName, type LeftOut, UniquePaths } from "../format/file-list.ts";
+import { byName, type LeftOut, UniquePaths, withoutControls } from "../format/file-list.ts";
 import type { Shareable } from "./api.ts";
 import { nameOfError, readProblem } from "./disk-errors.ts";
 
@@ -26,6 +27,7 @@ type Handle =
   | { readonly kind: "directory"; readonly name: string; values(): AsyncIterable<Handle> };
 
 const PARALLEL_OPENS = 32;
+const UNREADABLE = "the browser cannot read it";
 
 /**
  * Lists the files in what the user selected: in the given order, and within folders by name. The second of two equal paths gets
@@ -39,7 +41,7 @@ export async function selectFiles(selected: Iterable<Shareable | Handle>): Promi
   let firstProblem: RivuletError | undefined;
   const leaveOut = (name: string, cause: unknown): undefined => {
     firstProblem ??= readProblem(name, cause);
-    leftOut.push({ name, why: nameOfError(cause) === "NotFoundError" ? "it no longer exists" : `${cause}` });
+    leftOut.push({ name, why: nameOfError(cause) === "NotFoundError" ? "it no longer exists" : UNREADABLE });
   };
 
   const found: { readonly path: string; file?: File | undefined; open?(): Promise<File> }[] = [];
@@ -52,11 +54,14 @@ export async function selectFiles(selected: Iterable<Shareable | Handle>): Promi
       return leaveOut(path, cause);
     }
     if (children.length === 0) folders.push(path);
-    for (const child of children.sort(byName)) await walk(child, `${path}/${child.name}`);
+    for (const child of children.sort(byName)) {
+      // Chromium lists an entry whose name is not UTF-8 without a name, and cannot open it.
+      if (child.name === "") leftOut.push({ name: `${path}/\ufffd`, why: "its name is not UTF-8" });
+      else await walk(child, `${path}/${child.name}`);
+    }
   };
   for (const each of selected) {
-    // The files of a folder from an <input> have their path in `webkitRelativePath`.
-    if (isInstance(each, File)) found.push({ file: each, path: each.webkitRelativePath || each.name });
+    if (isInstance(each, File)) found.push({ file: each, path: pathOf(each) });
     else if ("path" in each) found.push(each);
     else await walk(each, each.name);
   }
@@ -65,9 +70,53 @@ export async function selectFiles(selected: Iterable<Shareable | Handle>): Promi
   });
 
   const paths = new UniquePaths();
-  const files = found.flatMap(({ file, path }) => (file ? { file, path: paths.take(path) } : []));
+  const files = found.flatMap(({ file, path }) =>
+    file ? { file, path: paths.take(withoutControls(path)) } : [],
+  );
   if (files.length + folders.length === 0 && firstProblem) throw firstProblem;
-  return Object.assign(files, { folders: folders.filter((path) => !paths.isFile(path)), leftOut });
+  const emptyFolders = new Set(folders.map((path) => paths.takeFolder(withoutControls(path))));
+  return Object.assign(files, { folders: [...emptyFolders], leftOut });
+}
+
+/** The files of a folder from an <input> have their path in `webkitRelativePath`, where Chromium turns each `\` into `/`. */
+function pathOf({ name, webkitRelativePath: path }: File): string {
+  if (!path) return name;
+  const whole = path.endsWith(`/${name.replaceAll("\\", "/")}`) ? path.slice(0, -name.length) + name : path;
+  return whole.replace(/(^|\/)\.\.(?=\/)/g, "$1__");
+}
+
+const BATCH_FILES = 64;
+const PARALLEL_BATCHES = 4;
+/** Up to this size, slicing a file takes as long as reading it. */
+const SMALL_BYTES = 32 * KIB;
+
+/** Reads the files' beginnings as one blob, which is faster than reading each. */
+function canRead(files: readonly SelectedFile[]): Promise<boolean> {
+  const starts = files.map(({ file }) => (file.size > SMALL_BYTES ? file.slice(0, 1) : file));
+  return new Blob(starts).arrayBuffer().then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Moves the files that cannot be read to `leftOut`. Browsers list them with their size, and fail only at the first read. */
+export async function readableOnly(selected: SelectedFiles): Promise<SelectedFiles> {
+  const unreadable = new Set<SelectedFile>();
+  const batches = Array.from({ length: Math.ceil(selected.length / BATCH_FILES) }, (_, at) =>
+    selected.slice(at * BATCH_FILES, (at + 1) * BATCH_FILES),
+  );
+  await forEachConcurrently(batches, PARALLEL_BATCHES, async (batch) => {
+    if (await canRead(batch)) return;
+    for (const one of batch) if (!(await canRead([one]))) unreadable.add(one);
+  });
+  const leftOut = [
+    ...(selected.leftOut ?? []),
+    ...Array.from(unreadable, ({ path }) => ({ name: path, why: UNREADABLE })),
+  ];
+  return Object.assign(
+    selected.filter((one) => !unreadable.has(one)),
+    { folders: selected.folders ?? [], leftOut: leftOut },
+  );
 }
 
 /**
@@ -89,8 +138,8 @@ async function readItem(item: DroppedItem): Promise<Handle | File | null> {
   const file = item.getAsFile();
   const entry = item.webkitGetAsEntry();
   // Chromium's directory handles silently skip names such as `What now?.pdf` and `~draft.txt`; its entries list them.
-  if (entry) return handleOf(entry);
-  // A permissions policy can forbid handles.
+  if (entry) return entry.isFile && file ? file : handleOf(entry);
+  // A broken symlink has no entry, and only its handle shows that it is no empty file. A permissions policy can forbid handles.
   const handle = await item.getAsFileSystemHandle?.().catch(() => null);
   return handle ?? file;
 }

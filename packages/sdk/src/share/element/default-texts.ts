@@ -16,11 +16,14 @@ export const DEFAULT_TEXTS = {
   "choose.remove": "Remove {name}",
   "choose.added": { one: "{count} item to send.", other: "{count} items to send." },
   "choose.emptyFolder": "empty folder",
+  "choose.unreadable": "cannot be read",
   "choose.leftOut": {
     one: "{count} item cannot be read, and will not be sent",
     other: "{count} items cannot be read, and will not be sent",
   },
-  "choose.filesOnly": "The folder picker skips empty folders. To send them too, drop the folder here.",
+  "choose.filesOnly":
+    "The folder picker skips empty and locked folders, symbolic links, and at times the folders they point to. Drop the folder here to send more, or zip it first.",
+  "choose.noLinks": "Browsers skip symbolic links in a folder. To send those, zip it first.",
   "choose.noFiles": "Add at least one file.",
   "choose.submit": "Create the link",
   "choose.submitting": "Reading the files…",
@@ -130,6 +133,7 @@ export const DEFAULT_TEXTS = {
   "save.someStored": "The files that arrived are stored in this browser. Save them to keep them.",
   "save.incomplete": "{name} is not complete yet.",
   "save.downloaded": "Look for {name} in your downloads.",
+  "save.renamed": "Names that are taken or not allowed were changed, such as “{name}” to “{saved}”.",
   "save.saving": "Saving to “{name}”, each file as soon as it is complete.",
   "save.saved": "All files are in “{name}”.",
   "save.someSaved": "The files that arrived are in “{name}”.",

@@ -139,10 +139,18 @@ export function checkFiles(
   return folders;
 }
 
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the expression finds forbidden characters
+const CONTROL_CHARACTERS = /[\u0000-\u001f\u007f]/g;
+
+/** Receivers refuse a list with such characters. macOS has one in the name of each folder's custom icon, `Icon\r`. */
+export function withoutControls(path: string): string {
+  return path.replace(CONTROL_CHARACTERS, "_");
+}
+
 /** True for names joined by slashes that stay within a folder and have no control characters. */
 export function isSafePath(path: string): boolean {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: the expression finds forbidden characters
-  if (path === "" || path.length > MAX_SHARED_PATH_LENGTH || /[\u0000-\u001f\u007f]/.test(path)) return false;
+  if (path === "" || path.length > MAX_SHARED_PATH_LENGTH || path.search(CONTROL_CHARACTERS) >= 0)
+    return false;
   return path.split("/").every((name) => name !== "" && name !== "." && name !== "..");
 }
 
@@ -155,23 +163,29 @@ export class UniquePaths {
   readonly #files = new Set<string>();
   readonly #folders = new Set<string>();
 
-  isFile(path: string): boolean {
-    return this.#files.has(path);
-  }
-
   /** Returns the path, with numbers in its names where they are taken. */
   take(path: string): string {
     const names = namesOf(path);
     const last = names.pop() as string;
+    const folder = this.#folderOf(names);
+    const isTaken = (candidate: string) => this.#files.has(candidate) || this.#folders.has(candidate);
+    const unique = freePath(folder, last, isTaken);
+    this.#files.add(unique);
+    return unique;
+  }
+
+  /** The same for a folder, which gives way only to a file. */
+  takeFolder(path: string): string {
+    return this.#folderOf(namesOf(path));
+  }
+
+  #folderOf(names: readonly string[]): string {
     let folder = "";
     for (const name of names) {
       folder = freePath(folder, name, (candidate) => this.#files.has(candidate));
       this.#folders.add(folder);
     }
-    const isTaken = (candidate: string) => this.#files.has(candidate) || this.#folders.has(candidate);
-    const unique = freePath(folder, last, isTaken);
-    this.#files.add(unique);
-    return unique;
+    return folder;
   }
 }
 

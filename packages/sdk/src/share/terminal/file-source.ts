@@ -17,7 +17,7 @@ import { OpenFiles } from "../transfer/open-files.ts";
 import type { ShareSource } from "../transfer/ports.ts";
 import { WatchedFiles } from "../transfer/watched-files.ts";
 import { readAhead, readFully } from "./file-reads.ts";
-import { type FileToShare, type FolderToShare, listShared } from "./shared-files.ts";
+import { type FileToShare, type FolderToShare, listShared, type Skipped } from "./shared-files.ts";
 
 /**
  * Opens files and folders for sending.
@@ -36,10 +36,7 @@ export class FileSource extends WatchedFiles implements ShareSource {
   readonly files: readonly SharedFile[];
   readonly folders: readonly string[];
   readonly modes: Modes | undefined;
-  /** How many names were left out because they start with a dot. */
-  readonly hiddenCount: number;
-  /** How many symlinks were left out because they lead out of their folder, or nowhere. */
-  readonly skippedLinks: number;
+  readonly skipped: Skipped;
   readonly leftOut: readonly RivuletError[];
   readonly #listed: readonly FileToShare[];
   readonly #handles: OpenFiles<FileHandle>;
@@ -47,12 +44,11 @@ export class FileSource extends WatchedFiles implements ShareSource {
   readonly #kept = new Map<number, Uint8Array>();
   #keptBytes = 0;
 
-  constructor({ files, folders, modes, hiddenCount, skippedLinks, leftOut }: FolderToShare) {
+  constructor({ files, folders, modes, skipped, leftOut }: FolderToShare) {
     super(files.length);
     this.folders = folders;
     this.modes = modes;
-    this.hiddenCount = hiddenCount;
-    this.skippedLinks = skippedLinks;
+    this.skipped = skipped;
     this.leftOut = leftOutProblems(leftOut);
     this.files = files.map(({ name, sizeBytes, modifiedMs, executable }) => ({
       path: name,

@@ -6,7 +6,14 @@ import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { targetWithin } from "../../platform/node/list-files.ts";
 import { type FileFacts, fileFacts } from "../../platform/node/listed-file.ts";
-import { byName, freePath, type LeftOut, MAX_SHARED_PATH_LENGTH, UniquePaths } from "../format/file-list.ts";
+import {
+  byName,
+  freePath,
+  type LeftOut,
+  MAX_SHARED_PATH_LENGTH,
+  UniquePaths,
+  withoutControls,
+} from "../format/file-list.ts";
 
 /** What a sender shares, and what it leaves out. */
 export interface FolderToShare {
@@ -14,11 +21,16 @@ export interface FolderToShare {
   /** Paths of empty folders. */
   readonly folders: string[];
   modes?: Map<string, number>;
-  /** How many names were left out because they start with a dot, not counting what is in such folders. */
-  hiddenCount: number;
-  /** How many symlinks were left out because they lead out of the folder, or nowhere. */
-  skippedLinks: number;
+  readonly skipped: Skipped;
   readonly leftOut: LeftOut[];
+}
+
+/** The paths of what is left out on purpose. */
+export interface Skipped {
+  /** Names that start with a dot, without what is in such folders. */
+  readonly dotfiles: string[];
+  /** Symlinks that lead out of the folder, in a circle, or nowhere. */
+  readonly links: string[];
 }
 
 export interface FileToShare extends FileFacts {
@@ -40,7 +52,7 @@ type Location = string | Buffer;
 export async function listShared(paths: readonly string[], hidden: boolean): Promise<FolderToShare> {
   const names = new UniquePaths();
   const locations = new Set<string>();
-  const found: FolderToShare = { files: [], folders: [], hiddenCount: 0, skippedLinks: 0, leftOut: [] };
+  const found: FolderToShare = { files: [], folders: [], skipped: { dotfiles: [], links: [] }, leftOut: [] };
   // Those that Node.js reports on Windows say nothing about who may read a file.
   if (process.platform !== "win32") found.modes = new Map();
   for (const path of paths) {
@@ -50,7 +62,7 @@ export async function listShared(paths: readonly string[], hidden: boolean): Pro
     const ownName = basename(resolve(path));
     if (ownName === "")
       throw new RivuletError("bad-option", `"${path}" has no name; pass the files or folders in it instead.`);
-    const name = names.take(ownName);
+    const name = names.take(withoutControls(ownName));
     const file = await fileAt(location, name);
     if ("why" in file) throw new RivuletError("file-unreadable", `"${path}" cannot be sent: ${file.why}.`);
     found.modes?.set(name, file.mode);
@@ -58,6 +70,8 @@ export async function listShared(paths: readonly string[], hidden: boolean): Pro
     else found.files.push(file);
   }
   found.folders.sort();
+  found.skipped.dotfiles.sort();
+  found.skipped.links.sort();
   found.leftOut.sort(byName);
   return found;
 }
@@ -90,7 +104,7 @@ async function addFolder(found: FolderToShare, top: Folder, hidden: boolean): Pr
   const add = async (entry: Entry, above: readonly string[]): Promise<boolean> => {
     const location = entry.isLink ? await targetWithin(`${top.location}`, entry.location) : entry.location;
     if (location === undefined || above.includes(`${location}`)) {
-      found.skippedLinks++;
+      found.skipped.links.push(entry.name);
       return false;
     }
     const file = await fileAt(location, entry.name);
@@ -112,7 +126,7 @@ async function addFolder(found: FolderToShare, top: Folder, hidden: boolean): Pr
       continue;
     }
     const visible = entries.filter((entry) => hidden || !entry.isHidden);
-    found.hiddenCount += entries.length - visible.length;
+    for (const { name, isHidden } of entries) if (isHidden && !hidden) found.skipped.dotfiles.push(name);
     let isEmpty = true;
     await forEachConcurrently(visible, PARALLEL_ENTRIES, async (entry) => {
       if (await add(entry, [...folder.above, `${folder.location}`])) isEmpty = false;
@@ -155,9 +169,6 @@ interface Entry {
   readonly isLink: boolean;
 }
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: receivers refuse names with these characters
-const CONTROL_CHARACTERS = /[\u0000-\u001f\u007f]/g;
-
 async function entriesOf({ name: folder, location }: Folder): Promise<Entry[]> {
   let found: readonly Dirent<string | Buffer>[] = await readdir(location, { withFileTypes: true });
   if (typeof location !== "string" || found.some(({ name }) => name.includes(UNDECODABLE)))
@@ -165,7 +176,7 @@ async function entriesOf({ name: folder, location }: Folder): Promise<Entry[]> {
   const names = new Set(found.map(({ name }) => `${name}`));
   return found.map((entry) => {
     const text = decodeName(entry.name);
-    const plain = text.replace(CONTROL_CHARACTERS, "_");
+    const plain = withoutControls(text);
     // A changed name may be that of another file.
     const name = plain === `${entry.name}` ? plain : freePath("", plain, (one) => names.has(one));
     names.add(name);

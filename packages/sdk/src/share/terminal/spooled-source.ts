@@ -33,7 +33,7 @@ export async function openSpooledSource(
       ...fileFacts(await spool.stat({ bigint: true })),
       executable: false,
     };
-    return new FileSource({ files: [file], folders: [], hiddenCount: 0, skippedLinks: 0, leftOut: [] });
+    return new FileSource({ files: [file], folders: [], skipped: { dotfiles: [], links: [] }, leftOut: [] });
   } catch (cause) {
     await spool.close();
     throw unreadable("The input", cause);

@@ -1,4 +1,5 @@
 import { html } from "../../../platform/dom.ts";
+import type { TextKey } from "../default-texts.ts";
 import { shownName } from "../files/file-name.ts";
 import { ICON, icon } from "../parts/icon.ts";
 import type { Translate } from "../texts.ts";
@@ -9,12 +10,18 @@ const LISTED = 1000;
 
 /** What a sender must know before the link is made: which entries will not arrive, and why there can be no link. */
 export function leftOutNotes(text: Translate, items: readonly StagedItem[]): HTMLElement[] {
-  const names = items.flatMap(({ leftOut }) => leftOut.map(({ name }) => shownName(name)));
+  const names = items.flatMap(({ leftOut }) => leftOut.map(({ name }) => shownName(name))).sort();
   const notes = names.length > 0 ? [nameList(text, names)] : [];
-  if (items.some(({ isFilesOnly }) => isFilesOnly))
-    notes.push(html("p", { class: "hint" }, text("choose.filesOnly")));
-  if (totalOf(items).fileCount === 0) notes.push(html("p", { class: "hint" }, text("choose.noFiles")));
+  const hint = hintFor(items);
+  if (hint) notes.push(html("p", { class: "hint" }, text(hint)));
   return notes;
+}
+
+/** Browsers do not reveal what they skip in a folder, so this is said of every one. */
+function hintFor(items: readonly StagedItem[]): TextKey | undefined {
+  if (totalOf(items).fileCount === 0) return "choose.noFiles";
+  if (items.some(({ isFilesOnly }) => isFilesOnly)) return "choose.filesOnly";
+  return items.some(({ kind }) => kind === "folder") ? "choose.noLinks" : undefined;
 }
 
 function nameList(text: Translate, names: readonly string[]): HTMLElement {

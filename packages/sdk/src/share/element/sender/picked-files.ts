@@ -33,6 +33,8 @@ export function pickFiles(parent: Element): Promise<Chosen | undefined> {
 /** The same for a folder. `showDirectoryPicker` would list empty folders, but silently skips files such as `What now?.pdf`. */
 export async function pickFolderToSend(parent: Element): Promise<Chosen | undefined> {
   const files = await pickWith(html("input", { type: "file", webkitdirectory: "" }), parent);
+  // Browsers list them in the order of the disk.
+  files?.sort((a, b) => (a.webkitRelativePath < b.webkitRelativePath ? -1 : 1));
   return files && Object.assign(files, { isFilesOnly: true });
 }
 

@@ -1,5 +1,10 @@
 import type { Shareable } from "../../browser/api.ts";
-import { type SelectedFile, type SelectedFiles, selectFiles } from "../../browser/selected-files.ts";
+import {
+  readableOnly,
+  type SelectedFile,
+  type SelectedFiles,
+  selectFiles,
+} from "../../browser/selected-files.ts";
 import { freePath, type LeftOut } from "../../format/file-list.ts";
 
 /** What a person chose: a `FileList`, an array, or the result of `droppedFiles` or of a picker. */
@@ -31,7 +36,7 @@ interface Contents {
  * @throws RivuletError `file-unreadable` when nothing can be read; `bad-option` for a path with `..`.
  */
 export async function stage(chosen: Chosen): Promise<StagedItem[]> {
-  const selected = await selectFiles(chosen);
+  const selected = await readableOnly(await selectFiles(chosen));
   const items = new Map<string, Contents>();
   const itemOf = (path: string): Contents => {
     const [name = ""] = path.split("/");

@@ -150,8 +150,8 @@ export class StagingView {
 
   #detail({ kind, name, files, folders, sizeBytes }: StagedItem): string {
     if (folders[0] === name) return this.#text("choose.emptyFolder");
-    const isOneFile = kind === "file" && files.length > 0;
-    return isOneFile ? formatBytes(sizeBytes) : formatFiles(this.#text, files.length, sizeBytes);
+    if (files.length + folders.length === 0) return this.#text("choose.unreadable");
+    return kind === "file" ? formatBytes(sizeBytes) : formatFiles(this.#text, files.length, sizeBytes);
   }
 
   #item(item: StagedItem): HTMLElement {
