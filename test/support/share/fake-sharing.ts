@@ -77,6 +77,8 @@ export class FakeShare implements SentShare, ReceivedShare {
     return new File(["x"], this.files[index]?.path.split("/").at(-1) ?? "file");
   }
 
+  readonly emptyFolders: readonly string[] = [];
+
   async saveTo({ name }: FileSystemDirectoryHandle): Promise<void> {
     this.calls.push(`saveTo ${name}`);
   }

@@ -65,18 +65,30 @@ export interface SentShare extends OpenShare {
   readonly link: string;
 }
 
+/** Options of `saveTo`. */
+export interface SaveToOptions {
+  /** Is called for each file or empty folder that was saved under another path than it has in the share. */
+  readonly onRenamed?: (path: string, savedPath: string) => void;
+}
+
 /** Files being received. */
 export interface ReceivedShare extends OpenShare {
+  /** The paths of the shared folders that have nothing in them. They are known when `files` are. */
+  readonly emptyFolders: readonly string[];
   /** Settles when everything is verified and on disk. Rejects when that will never happen, or after `stop`. */
   readonly done: Promise<void>;
   /** A complete file, backed by the disk and not by memory; undefined while it is incomplete. */
   file(index: number): Promise<File | undefined>;
   /**
-   * Copies each file into a folder from `showDirectoryPicker()` as it completes. A name that is taken gets `(2)`.
+   * Copies each file into a folder from `showDirectoryPicker()` as it completes. A name that is taken gets `(2)`, and one
+   * that a system or the browser refuses gets underscores.
    * @throws RivuletError `file-unwritable`, `storage-full`.
    */
-  saveTo(folder: FileSystemDirectoryHandle): Promise<void>;
-  /** Waits for the download to complete, and returns the files as an uncompressed ZIP archive, backed by the disk. */
+  saveTo(folder: FileSystemDirectoryHandle, options?: SaveToOptions): Promise<void>;
+  /**
+   * Waits for the download to complete, and returns the files as an uncompressed ZIP archive, backed by the disk. Names that
+   * Windows refuses get underscores, and those that differ only by case get `(2)`.
+   */
   zip(): Promise<File>;
   /** Closes all connections and deletes what is on disk. */
   discard(): Promise<void>;

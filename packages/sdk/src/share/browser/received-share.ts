@@ -2,13 +2,13 @@ import { RivuletError } from "../../base/errors.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { ReceivingShare } from "../transfer/receive.ts";
 import type { RunningShare } from "../transfer/share.ts";
-import type { ReceivedShare } from "./api.ts";
+import type { ReceivedShare, SaveToOptions } from "./api.ts";
 import { MemoryShareSink } from "./memory-sink.ts";
 import { OpfsShareSink } from "./opfs-sink.ts";
 import { pageShare } from "./page-share.ts";
 import { saveInto } from "./save-into.ts";
 import type { ShareWorker } from "./worker-client.ts";
-import { zipFile } from "./zip.ts";
+import { archiveName, zipFile } from "./zip.ts";
 
 type BrowserSink = OpfsShareSink | MemoryShareSink;
 
@@ -37,19 +37,23 @@ export function receivedShare(running: ReceivingShare<BrowserSink>, worker: Shar
     await until(running, "file", () => running.has(index)).catch(ignoreMissingFiles);
     return file(index);
   };
-  return Object.assign(share, {
+  const withFolders = Object.defineProperty(share, "emptyFolders", {
+    enumerable: true,
+    get: () => (running.files.length > 0 ? running.stream.folders : []),
+  }) as typeof share & Pick<ReceivedShare, "emptyFolders">;
+  return Object.assign(withFolders, {
     done: running.done,
     discard: () => end(running.stop(() => sink.remove())),
     file,
-    saveTo: async (folder: FileSystemDirectoryHandle) => {
+    saveTo: async (folder: FileSystemDirectoryHandle, { onRenamed }: SaveToOptions = {}) => {
       await until(running, "files", () => running.files.length > 0);
       const { files, folders } = running.stream;
-      await saveInto({ folder, files, folders, file: fileWhenComplete });
+      await saveInto({ folder, files, folders, file: fileWhenComplete, onRenamed });
     },
     zip: async () => {
       await running.done.catch(ignoreMissingFiles);
       const { files, folders, modes } = running.stream;
-      const name = `${archiveName(files[0]?.path ?? "")}.zip`;
+      const name = archiveName(files, folders);
       return zipFile({ name, files, folders, modes, file: fileWhenComplete, worker });
     },
   });
@@ -66,10 +70,4 @@ async function until(running: RunningShare, event: "files" | "file", holds: () =
 /** The other files can still be saved when the sender has lost some. */
 function ignoreMissingFiles(error: unknown): void {
   if (!(error instanceof RivuletError) || error.code !== "files-missing") throw error;
-}
-
-/** The name of the first folder, or of the first file without its extension. */
-function archiveName(path: string): string {
-  const [first = ""] = path.split("/");
-  return first.includes(".") && !path.includes("/") ? first.replace(/\.[^.]+$/, "") : first || "files";
 }

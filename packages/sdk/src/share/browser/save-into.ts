@@ -1,6 +1,7 @@
 import { sleep } from "../../platform/timers.ts";
 import { namesOf, numbered } from "../format/file-list.ts";
 import type { SharedFile } from "../format/file-stream.ts";
+import { portableName, portablePaths } from "../format/local-names.ts";
 import { nameOfError, writeProblem } from "./disk-errors.ts";
 
 interface SaveOptions {
@@ -10,19 +11,27 @@ interface SaveOptions {
   readonly folders?: readonly string[];
   /** Resolves when the file is complete, or with undefined when it will never be. Called for one file after another. */
   readonly file: (index: number) => Promise<File | undefined>;
+  readonly onRenamed?: ((path: string, savedPath: string) => void) | undefined;
 }
+
+/** Chromium first writes to `NAME.crswap`, and a name that is taken needs room for a number. */
+const MAX_NAME_BYTES = 240;
 
 /**
  * Writes files into a folder that the user picked, in their order. Existing files are not overwritten.
  * @throws RivuletError `file-unwritable`, `storage-full`.
  */
-export async function saveInto({ folder, files, folders = [], file }: SaveOptions): Promise<void> {
+export async function saveInto({ folder, files, folders = [], file, onRenamed }: SaveOptions): Promise<void> {
   const writer = new FolderWriter(folder);
+  const portable = portablePaths([...files.map(({ path }) => path), ...folders], MAX_NAME_BYTES);
+  const report = (path: string, savedPath: string): void => {
+    if (savedPath !== path) onRenamed?.(path, savedPath);
+  };
   for (const [index, { path }] of files.entries()) {
     const complete = await file(index);
-    if (complete) await writer.save(path, complete);
+    if (complete) report(path, await writer.save(portable(path), complete));
   }
-  for (const path of folders) await writer.makeFolder(path);
+  for (const path of folders) report(path, await writer.makeFolder(portable(path)));
 }
 
 /** Writes files into a folder, each with the folders of its path. */
@@ -36,10 +45,10 @@ export class FolderWriter {
   }
 
   /**
-   * Leaves nothing behind when the file cannot be written completely.
+   * Returns the path that the file got. Leaves nothing behind when the file cannot be written completely.
    * @throws RivuletError `file-unwritable`, `storage-full`.
    */
-  async save(path: string, file: File): Promise<void> {
+  async save(path: string, file: File): Promise<string> {
     try {
       const names = namesOf(path);
       const last = names.pop() as string;
@@ -50,16 +59,23 @@ export class FolderWriter {
         await removeWhenFree(folder, handle.name);
         throw cause;
       });
+      return [...this.#savedNames(names), handle.name].join("/");
     } catch (cause) {
       throw writeProblem(`"${path}"`, cause);
     }
   }
 
   /** @throws RivuletError `file-unwritable`. */
-  async makeFolder(path: string): Promise<void> {
-    await this.#folder(namesOf(path)).catch((cause: unknown) => {
+  async makeFolder(path: string): Promise<string> {
+    const names = namesOf(path);
+    await this.#folder(names).catch((cause: unknown) => {
       throw writeProblem(`"${path}"`, cause);
     });
+    return this.#savedNames(names).join("/");
+  }
+
+  #savedNames(names: readonly string[]): string[] {
+    return names.map((name, at) => this.#folders.get(`${names.slice(0, at + 1).join("/")}/`)?.name ?? name);
   }
 
   async #folder(names: readonly string[]): Promise<FileSystemDirectoryHandle> {
@@ -104,16 +120,25 @@ async function openFolder(
   }
 }
 
-/** Browsers refuse some names with a `TypeError` that gives no reason. Then this tries a name that every system allows. */
+/** Chromium refuses invisible characters, a space or `~` at either end, and two dots at the start. */
+const REFUSED = /[\p{Cc}\p{Cf}\p{Noncharacter_Code_Point}]|^[\s~]|[\s~]$|^\.(?=[\s.~])/gu;
+
+/** Neither gives a reason. The second is Chromium's for `.git`. */
+const REFUSALS = new Set(["TypeError", "SecurityError"]);
+
+/**
+ * When the browser refuses a name, this tries a plainer one, and then one that means nothing to any program: `a.url_`, `.git_`,
+ * `_clock$.txt_`.
+ */
 async function withAllowedName<T>(name: string, make: (name: string) => Promise<T>): Promise<T> {
-  const plain = name.replace(/[<>:"|?*\\\p{Cc}]/gu, "_").replace(/[. ~]+$/, "");
-  const candidates = [...new Set([name, plain, `${plain}_`])];
+  const plain = portableName(name).replace(REFUSED, "_");
+  const candidates = [...new Set([name, plain, `${plain}_`, `_${plain.replaceAll("~", "_")}_`])];
   for (;;) {
     const candidate = candidates.shift() as string;
     try {
       return await make(candidate);
     } catch (cause) {
-      if (nameOfError(cause) !== "TypeError" || candidates.length === 0) throw cause;
+      if (!REFUSALS.has(nameOfError(cause)) || candidates.length === 0) throw cause;
     }
   }
 }

@@ -1,5 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import type { Modes, SharedFile } from "../format/file-stream.ts";
+import { portableName, portablePaths } from "../format/local-names.ts";
 
 interface ZipOptions {
   /** The name of the archive. */
@@ -25,11 +26,12 @@ const BATCH_FILES = 256;
 
 /**
  * Packs all files into an uncompressed ZIP archive. The archive refers to the files and needs neither memory nor disk for them;
- * it can be read as long as they can.
+ * it can be read as long as they can. It may be unpacked on any system, so it has only names that all of them accept.
  * @throws RivuletError `file-unreadable`, `worker-unavailable`.
  */
 export async function zipFile(options: ZipOptions): Promise<File> {
   const { name, files, folders = [], modes = new Map(), file, worker } = options;
+  const portable = portablePaths([...files.map(({ path }) => path), ...folders]);
   const parts: BlobPart[] = [];
   const entries: ZipEntry[] = [];
   let offset = 0;
@@ -43,7 +45,7 @@ export async function zipFile(options: ZipOptions): Promise<File> {
 
   // `unzip` ignores the mode of a folder that exists already, so each comes before its contents.
   for (const path of [...new Set([...folders, ...privateFolders(files, modes)])].sort()) {
-    const name = new TextEncoder().encode(`${path}/`);
+    const name = new TextEncoder().encode(`${portable(path)}/`);
     add({ name, sizeBytes: 0, crc: 0, modifiedAt: Date.now(), kind: "folder", mode: modes.get(path) });
   }
 
@@ -54,7 +56,7 @@ export async function zipFile(options: ZipOptions): Promise<File> {
     batch.forEach(({ shared, blob }, at) => {
       const { path, sizeBytes, modifiedAt = 0, executable } = shared;
       const kind = executable ? "program" : "file";
-      const name = new TextEncoder().encode(path);
+      const name = new TextEncoder().encode(portable(path));
       add({ name, sizeBytes, crc: crcs[at] ?? 0, modifiedAt, kind, mode: modes.get(path) }, blob);
     });
     batch = [];
@@ -69,6 +71,14 @@ export async function zipFile(options: ZipOptions): Promise<File> {
   }
   await addBatch();
   return new File([...parts, ...directory(entries, offset)], name, { type: "application/zip" });
+}
+
+/** An archive is called after the share's only file or folder. Several have no name in common. */
+export function archiveName(files: readonly SharedFile[], folders: readonly string[]): string {
+  const paths = [...files.map(({ path }) => path), ...folders];
+  const [name = "", ...others] = new Set(paths.map((path) => path.split("/")[0]));
+  if (others.length > 0) return "files.zip";
+  return portableName(`${paths[0] === name ? name.replace(/(.)\.[^.]+$/, "$1") : name}.zip`);
 }
 
 /** Other folders with files need no entry: the files' paths imply them. */

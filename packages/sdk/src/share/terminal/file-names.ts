@@ -2,6 +2,7 @@ import { readdir, stat } from "node:fs/promises";
 import { join, posix } from "node:path";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import type { FileStream } from "../format/file-stream.ts";
+import { caseless } from "../format/local-names.ts";
 import { localPath, numberedPath, PART_SUFFIX, PROGRESS_PREFIX, safePath } from "./local-paths.ts";
 import { statsOf } from "./new-files.ts";
 import type { SavedNames } from "./saved-progress.ts";
@@ -193,10 +194,7 @@ export class TakenNames {
     }
   }
 
-  /** On Windows and macOS, `A` and `a` are the same file. */
   #key(path: string): string {
-    return this.#platform === "win32" || this.#platform === "darwin"
-      ? path.normalize("NFC").toLowerCase()
-      : path;
+    return this.#platform === "win32" || this.#platform === "darwin" ? caseless(path) : path;
   }
 }

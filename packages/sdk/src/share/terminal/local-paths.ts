@@ -4,9 +4,16 @@ import { join, posix } from "node:path";
 import { RivuletError } from "../../base/errors.ts";
 import { isSafePath, numbered } from "../format/file-list.ts";
 import type { FileStream } from "../format/file-stream.ts";
+import {
+  FORBIDDEN_ON_WINDOWS,
+  type Length,
+  MAX_NAME_LENGTH,
+  shorten,
+  windowsName,
+} from "../format/local-names.ts";
 
 /*
- * What a file system accepts as a name. Paths are relative to the target folder and have forward slashes.
+ * Where a share is stored on this system. Paths are relative to the target folder and have forward slashes.
  */
 
 /** The end of a file's name until the file is complete. */
@@ -17,11 +24,6 @@ export const PROGRESS_PREFIX = ".rivulet-";
 
 /** The journal says which files a receiver may overwrite and delete, so no share may deliver one. */
 const JOURNAL = /^\.rivulet-[0-9a-f]{16}\.parts(\/|$)/iu;
-
-/** Most file systems refuse longer names. */
-const MAX_NAME_LENGTH = 255;
-
-const FORBIDDEN_ON_WINDOWS = /[<>:"|?*\\]/g;
 
 /** The system whose rules for names hold in a folder. FAT and exFAT volumes have those of Windows wherever they are mounted. */
 export async function platformOf(folder: string, { files, folders }: FileStream): Promise<NodeJS.Platform> {
@@ -72,37 +74,8 @@ export function numberedPath(
   return posix.join(posix.dirname(path), numbered(name, number));
 }
 
-/** Windows opens a device for these names, whatever extension they have. */
-const WINDOWS_DEVICES = /^(con|prn|aux|nul|com[0-9¹²³]|lpt[0-9¹²³])(\.|$)/i;
-
-/** On Windows, a backslash or a colon leads elsewhere, and a dot or space at the end is dropped. */
-function windowsName(name: string): string {
-  const plain = name.replace(FORBIDDEN_ON_WINDOWS, "_").replace(/[. ]+$/, (end) => "_".repeat(end.length));
-  return WINDOWS_DEVICES.test(plain) ? `_${plain}` : plain;
-}
-
-type Length = (text: string) => number;
-
 /** Windows counts UTF-16 units, macOS may decompose them first, and the others count bytes. */
 function lengthOn(platform: NodeJS.Platform): Length {
   if (platform === "win32") return (text) => text.length;
   return platform === "darwin" ? (text) => text.normalize("NFD").length : Buffer.byteLength;
-}
-
-/** What follows a name's last dot is not an extension if it is longer. */
-const MAX_EXTENSION_LENGTH = 32;
-
-/** The extension stays. */
-function shorten(name: string, maxLength: number, lengthOf: Length): string {
-  if (lengthOf(name) <= maxLength) return name;
-  const dot = name.lastIndexOf(".");
-  const extension = dot > 0 && lengthOf(name.slice(dot)) <= MAX_EXTENSION_LENGTH ? name.slice(dot) : "";
-  let [end, length] = [0, lengthOf(extension)];
-  // Cuts between two characters, never within one.
-  for (const character of name) {
-    length += lengthOf(character);
-    if (length > maxLength) break;
-    end += character.length;
-  }
-  return name.slice(0, end) + extension;
 }

@@ -1,5 +1,6 @@
 import { html, setText } from "../../../platform/dom.ts";
 import type { ReceivedShare } from "../../browser/api.ts";
+import { portableName } from "../../format/local-names.ts";
 import type { TextKey } from "../default-texts.ts";
 import { shownName } from "../files/file-name.ts";
 import { button, setLabel } from "../parts/button.ts";
@@ -9,6 +10,7 @@ import type { TroubleList } from "../parts/trouble-list.ts";
 import { troubleOf } from "../parts/trouble-words.ts";
 import { hasFolderPicker, pickFolder } from "../sender/picked-files.ts";
 import type { ScreenContext } from "../sharing.ts";
+import { type Rename, renamesInArchive, withRenames } from "./renames.ts";
 import { download } from "./save-files.ts";
 
 export interface SaveViewOptions {
@@ -40,7 +42,8 @@ export class SaveView {
 
   constructor(context: ScreenContext, { share, troubles, isAutomatic }: SaveViewOptions) {
     const { text } = context;
-    const isOneFile = share.files.length === 1;
+    // A download of the file alone would lose the empty folders.
+    const isOneFile = share.files.length === 1 && share.emptyFolders.length === 0;
     this.#context = context;
     this.#share = share;
     this.#troubles = troubles;
@@ -80,7 +83,7 @@ export class SaveView {
     const { text, announcer } = this.#context;
     await this.#try(async () => {
       const file = await this.#share.file(index);
-      const name = this.#share.files[index]?.path.split("/").at(-1) ?? "file";
+      const name = portableName(this.#share.files[index]?.path.split("/").at(-1) ?? "file");
       if (!file) return announcer.report(text("save.incomplete", { name: shownName(name) }));
       download(file, name);
       const result = text("save.downloaded", { name: shownName(name) });
@@ -114,16 +117,18 @@ export class SaveView {
       const folder = await pickFolder("readwrite");
       if (!folder) return;
       const name = shownName(folder.name);
+      const renames: Rename[] = [];
       this.#isSavingToFolder = true;
       this.#report(text("save.saving", { name }));
       try {
-        await this.#share.saveTo(folder);
+        await this.#share.saveTo(folder, { onRenamed: (...rename) => renames.push(rename) });
       } finally {
         this.#isSavingToFolder = false;
         this.#result = undefined;
         this.#draw();
       }
-      this.#report(text(this.#savable === "some" ? "save.someSaved" : "save.saved", { name }));
+      const result = text(this.#savable === "some" ? "save.someSaved" : "save.saved", { name });
+      this.#report(withRenames(text, result, renames));
     });
   }
 
@@ -133,7 +138,10 @@ export class SaveView {
     await this.#try(async () => {
       const file = await this.#share.zip();
       download(file, file.name);
-      announcer.report(text("save.downloaded", { name: shownName(file.name) }));
+      const result = text("save.downloaded", { name: shownName(file.name) });
+      const renames = renamesInArchive(this.#share);
+      if (renames.length > 0) this.#report(withRenames(text, result, renames));
+      else announcer.report(result);
     });
     this.#setZipping(false);
   }
