@@ -11,6 +11,7 @@ import {
   same,
   streamOf,
 } from "../contracts/share-bytes.ts";
+import { ODD_FILES, ODD_FOLDERS } from "../contracts/share-names.ts";
 import { write } from "../contracts/share-sink.ts";
 import { unzip } from "../contracts/zip-reader.ts";
 import { describe, it } from "./mocha.ts";
@@ -59,6 +60,25 @@ describe("saveInto", () => {
     });
   });
 
+  it("gives odd names those that they have in an archive, and reports each change", async () => {
+    await inFolder(async (folder) => {
+      const renamed = new Map<string, string>();
+      await saveInto({
+        folder,
+        files: ODD_FILES.map(({ inShare }) => ({ path: inShare, sizeBytes: 1 })),
+        folders: ODD_FOLDERS,
+        file: async (index) => new File([ODD_FILES[index]?.onDisk ?? ""], "x"),
+        onRenamed: (path, savedPath) => renamed.set(path, savedPath),
+      });
+      const found = await contents(folder);
+      for (const { onDisk, inShare, portable } of ODD_FILES) {
+        equal(new TextDecoder().decode(found.get(portable)), onDisk);
+        equal(renamed.get(inShare) ?? inShare, portable);
+      }
+      equal(renamed.get("docs/deep/empty?"), "docs/deep/empty_");
+    });
+  });
+
   it("overwrites neither files nor folders", async () => {
     await inFolder(async (folder) => {
       await put(folder, "a.txt", bytesFor(1, 10));
@@ -95,14 +115,15 @@ describe("saveInto", () => {
           const value: unknown = Reflect.get(target, member);
           if (typeof value !== "function") return value;
           return (name: string, ...rest: unknown[]) =>
-            member === "getFileHandle" && /[:?]|\.lnk$/.test(name)
+            member === "getFileHandle" && /[:?\u200d]|^[~ ]|\.lnk$/.test(name)
               ? Promise.reject(new TypeError("Name is not allowed."))
               : value.call(target, name, ...rest);
         },
       });
       const writer = new FolderWriter(refusing);
-      for (const name of ["what?.txt", "a:b", "link.lnk"]) await writer.save(name, new File(["x"], "x"));
-      equal([...(await contents(folder)).keys()].sort().join("|"), "a_b|link.lnk_|what_.txt");
+      for (const name of ["what?.txt", "a:b", "link.lnk", "~draft", " a\u200db"])
+        await writer.save(name, new File(["x"], "x"));
+      equal([...(await contents(folder)).keys()].sort().join("|"), "_a_b|_draft|a_b|link.lnk_|what_.txt");
     });
   });
 });
