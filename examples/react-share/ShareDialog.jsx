@@ -10,7 +10,9 @@ export function ShareDialog({ ref }) {
 
   useImperativeHandle(ref, () => ({
     async send(files) {
-      if (share.current.running && !confirm("End the transfer that is running?")) return;
+      const { running, link } = share.current;
+      // Received files may still be unsaved.
+      if (link && !confirm(running ? "End the running transfer?" : "Close the received files?")) return;
       await share.current.stop();
       open();
       await share.current.addFiles(files);

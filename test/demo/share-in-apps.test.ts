@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { fullTest } from "#test/support/full.ts";
+import type { FakeShare } from "#test/support/share/fake-sharing.ts";
 import type { DemoPage } from "./support/demo-stage.ts";
 import {
   drop,
@@ -192,6 +193,35 @@ test("new texts apply at once, and neither they nor a link to # end a transfer",
   assert.deepEqual(await page.evaluate(() => window.fakeShare?.calls), []);
 });
 
+fullTest("no route ends a download, and a reload asks also while it waits", async () => {
+  const { page } = await openWith(ELEMENT, `#/?share=${FAKE_TOKEN.slice(1)}`);
+  await page.evaluate(async (files) => {
+    window.fakeShare?.learn(files);
+    window.fakeShare?.become({ state: "waiting", totalBytes: 300, missingBytes: 300 });
+    location.hash = "/";
+    await new Promise((resolve) => addEventListener("hashchange", resolve));
+    // It waits for its turn, behind the hashchange.
+    await document
+      .querySelector("rivulet-share")
+      ?.addFiles([])
+      .catch(() => undefined);
+  }, FILM);
+  await page.waitForFunction(() => document.title.startsWith("0%"));
+  const isAsked = await page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
+  assert.deepEqual([isAsked, await page.evaluate(() => window.fakeShare?.calls)], [true, []]);
+});
+
+fullTest("a question is closed when the page hides the element", async () => {
+  const visitor = await openFakeSender(demo);
+  await visitor.page.evaluate((token) => location.assign(token), FAKE_TOKEN);
+  await says(visitor, "Stop sending?");
+  await visitor.page.$eval("rivulet-share", (element) => {
+    element.hidden = true;
+    return element.stop();
+  });
+  assert.deepEqual(await visitor.page.evaluate(() => window.fakeShare?.calls), ["stop"]);
+});
+
 fullTest("new texts keep a sender's files, password and link", async () => {
   const visitor = await openWith(ELEMENT);
   const { page } = visitor;
@@ -214,10 +244,10 @@ fullTest("new texts keep a sender's files, password and link", async () => {
 
 fullTest("a receiver that has found nobody starts again when `signal` changes", async () => {
   const { page } = await openFakeReceiver(demo);
-  const first = await page.evaluateHandle(() => window.fakeShare);
+  const first = await page.evaluateHandle(() => window.fakeShare as FakeShare);
   await page.$eval("rivulet-share", (element) => element.setAttribute("signal", "wss://other.example"));
   await page.waitForFunction((first) => window.fakeShare !== first, {}, first);
-  assert.deepEqual(await first.evaluate((share) => share?.calls), ["stop"]);
+  assert.deepEqual(await first.evaluate((share) => share.calls), ["stop"]);
 });
 
 fullTest("on a right-to-left page, sizes keep their order and names stand beside their icons", async () => {

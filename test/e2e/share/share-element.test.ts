@@ -79,6 +79,13 @@ test("the element has the page's font, colours and texts, and none of its other 
   assert.deepEqual(errors, []);
 });
 
+fullTest("a single file is saved although the page removes the element at its end", async (t) => {
+  const { page, downloads } = await visit(t, (await send(t, (await site(t)).url)).link);
+  await page.evaluate(`addEventListener("rivulet-end", ({ target }) => target.remove())`);
+  await click(page, "Accept");
+  assert.deepEqual(await downloaded(downloads, NAME, BYTES.length), BYTES);
+});
+
 fullTest("a terminal finds the signaling server in the element of a link's page", async (t) => {
   const { link } = await send(t, (await site(t)).url);
   const to = plant(t);

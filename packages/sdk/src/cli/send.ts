@@ -7,6 +7,7 @@ import { badOption } from "../platform/option-rules.ts";
 import { isSafePath } from "../share/format/file-list.ts";
 import { type FileSource, openFileSource } from "../share/terminal/file-source.ts";
 import { openSpooledSource } from "../share/terminal/spooled-source.ts";
+import { withToken } from "../share/transfer/link-url.ts";
 import { type SendingShare, sendShare } from "../share/transfer/send.ts";
 import type { ShareProgress } from "../share/transfer/share.ts";
 import { type Call, type Command, describeOptions } from "./command.ts";
@@ -70,7 +71,7 @@ async function send({ values, positionals: paths, terminal }: Call<typeof ARGUME
     defer(() => source.close());
     const share = await sendShare({ source, settings: { ...options, signal, password }, platform });
     defer(() => share.stop());
-    const link = page === undefined ? share.token : `${Object.assign(new URL(page), { hash: share.token })}`;
+    const link = page === undefined ? share.token : withToken(page, share.token);
     const newCode = () => openCode(link, { signal, token: options.token });
     // Before the link is printed: a server without codes ends the command.
     const code = values.code ? await newCode() : undefined;

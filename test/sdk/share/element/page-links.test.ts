@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { linkPage, withoutToken, withToken } from "#sdk/share/element/page-links.ts";
+import { linkPage } from "#sdk/share/element/page-links.ts";
 import { readShareLink } from "#sdk/share/format/link.ts";
+import { withoutToken, withToken } from "#sdk/share/transfer/link-url.ts";
 
 const TOKEN = "EAABAgMEBQYHCAkKCwwNDg_w8fLz9PX29_j5-vv8_f7A";
 const SITE = "https://site.example";
@@ -17,13 +18,13 @@ test("a link has the sender's path and route, and a query only if the attribute 
     ["/?session=abc#/notes", "#/get?tab=2", `/#/get?tab=2&share=${TOKEN}`],
   ] as const) {
     Object.assign(globalThis, { location: new URL(SITE + address) });
-    const { href } = linkPage({ getAttribute: () => page } as unknown as Element);
+    const { href } = linkPage({ getAttribute: () => page } as never);
     const link = withToken(href, TOKEN);
     assert.equal(link, SITE + wanted);
     assert.equal(readShareLink(`Here: ${link}.`).token, TOKEN);
     assert.equal(withoutToken(link), href);
   }
-  assert.throws(() => linkPage({ getAttribute: () => "http://" } as unknown as Element), {
+  assert.throws(() => linkPage({ getAttribute: () => "http://" } as never), {
     code: "bad-option",
   });
 });

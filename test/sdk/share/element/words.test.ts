@@ -106,7 +106,10 @@ test("while the server is down, nobody is told that the link works or that the s
   const down = (state: ShareProgress["state"]) => progress({ state, tracker: "down" });
   assert.equal(senderWords(text, down("seeding")).title, "Waiting for the server");
   assert.doesNotMatch(senderWords(text, down("hashing")).detail, /works/);
-  assert.match(receiverWords(text, down("looking"), after(LOOKING_IS_LONG_MS)).detail, /server is back/);
+  assert.match(
+    receiverWords(text, down("looking"), after(LOOKING_IS_LONG_MS)).detail,
+    /connected to the server/,
+  );
 });
 
 test("a size or a name keeps its order in a sentence of the other direction", () => {

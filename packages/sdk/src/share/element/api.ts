@@ -32,7 +32,7 @@ export type ShareRole = "sender" | "receiver";
 /** `complete` and `declined` are a receiver's. A sender's link works until it is `stopped`. */
 export type ShareEnd = "complete" | "declined" | "stopped" | "failed";
 
-/** The events of `<rivulet-share>`. They bubble. */
+/** The events of `<rivulet-share>`. They bubble, except the `rivulet-end` of an element that was removed. */
 export interface ShareElementEvents {
   /** The sender has a new link. */
   "rivulet-link": CustomEvent<{ readonly link: string; readonly files: readonly SharedFile[] }>;
@@ -42,7 +42,7 @@ export interface ShareElementEvents {
   "rivulet-offer": CustomEvent<{ readonly files: readonly SharedFile[] }>;
   /** At most four times a second while something changes, and at each change of state. */
   "rivulet-progress": CustomEvent<ShareProgress & { readonly role: ShareRole }>;
-  /** Once for each `rivulet-link` and `rivulet-open`. After `complete`, the user has still to save the files. */
+  /** Once for each `rivulet-link` and `rivulet-open`. At `complete`, a single file is saved, and several are not yet. */
   "rivulet-end": CustomEvent<{ readonly role: ShareRole; readonly reason: ShareEnd }>;
   /** Something went wrong. If it ends the transfer, `rivulet-end` follows. */
   "rivulet-error": CustomEvent<{ readonly error: RivuletError }>;

@@ -106,7 +106,7 @@ export const DEFAULT_TEXTS = {
   "receive.lookingDetail": "The files come straight from their browser.",
   "receive.stillLooking": "Still looking for the sender",
   "receive.nobody": "No one who has these files is online. Ask the sender to keep their page open.",
-  "receive.offline": "This continues by itself when the server is back.",
+  "receive.offline": "This continues by itself once the page is connected to the server.",
   "receive.maybePassword": "The password may also be wrong.",
   "receive.checking": "Verifying earlier downloads",
   "receive.receiving": "Receiving",

@@ -1,27 +1,37 @@
 import { RivuletError } from "../../base/errors.ts";
 import { badOption } from "../../platform/option-rules.ts";
 import { parseUrl } from "../../platform/urls.ts";
-import type { ShareOptions } from "../browser/api.ts";
+import type { SendOptions, ShareOptions } from "../browser/api.ts";
+import type { ShareElement } from "./api.ts";
 
 /** The options of `share` and `receive` that a site can give to the element. */
-export type ShareElementOptions = Partial<Omit<ShareOptions, "password">>;
+export type ShareElementOptions = Partial<Omit<SendOptions, "password">>;
 
 /**
  * Reads the options when they are needed, so that a page that was opened while the site was down works once it is back.
  * @throws RivuletError `bad-option`, `connection-failed`.
  */
-export async function readSettings(element: Element, given: ShareElementOptions): Promise<ShareOptions> {
+export async function readSettings(element: ShareElement): Promise<ShareOptions> {
+  const { page: _, ...given } = element.options ?? {};
   // A function, so that each new connection has the latest token.
-  const token = (): string => element.getAttribute("token") ?? "";
+  const token = (): string | Promise<string> => {
+    const latest = tokenOf(element);
+    return typeof latest === "function" ? latest() : latest;
+  };
   const signal = given.signal ?? element.getAttribute("signal") ?? (await loadSignal());
   // A path is relative to the page's host, as it is for `rivulet get`.
   const url = signal && parseUrl(signal, location.href.replace(/^http/, "ws"));
-  return { token, ...given, signal: url ? url.href : signal };
+  return { ...given, token, signal: url ? url.href : signal };
 }
 
 /** Changes when the site names another signaling server, or another token. */
-export function serverOf(element: Element, { signal, token }: ShareElementOptions): string {
-  return JSON.stringify([signal ?? element.getAttribute("signal"), token ?? element.getAttribute("token")]);
+export function serverOf(element: ShareElement): string {
+  // All functions count as one: a framework passes a new one at each render.
+  return JSON.stringify([element.options?.signal ?? element.getAttribute("signal"), tokenOf(element)]);
+}
+
+function tokenOf(element: ShareElement): NonNullable<ShareOptions["token"]> {
+  return element.options?.token ?? element.getAttribute("token") ?? "";
 }
 
 async function loadSignal(): Promise<string> {

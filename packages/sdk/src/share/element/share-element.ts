@@ -2,9 +2,10 @@ import { attempt } from "../../base/attempt.ts";
 import { html } from "../../platform/dom.ts";
 import { badOption } from "../../platform/option-rules.ts";
 import type { Shareable } from "../browser/api.ts";
+import { withoutToken, withToken } from "../transfer/link-url.ts";
 import type { ShareElement } from "./api.ts";
 import { ElementTexts } from "./element-texts.ts";
-import { linkInAddressBar, linkPage, withoutToken, withToken } from "./page-links.ts";
+import { linkInAddressBar, linkPage } from "./page-links.ts";
 import { Announcer } from "./parts/announcer.ts";
 import { troubleCard } from "./parts/trouble-list.ts";
 import { browserTrouble, troubleOf } from "./parts/trouble-words.ts";
@@ -42,6 +43,7 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
     readonly #announcer = new Announcer();
     readonly #events = new TransferEvents(this);
     readonly #elementTexts = new ElementTexts(this);
+    readonly #observer = new MutationObserver(() => this.#refresh());
     #texts: ShareTexts | undefined;
     #options: ShareElementOptions | undefined;
     #screen: Screen | undefined;
@@ -60,12 +62,6 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
         delete (this as ShareElement)[name];
         Object.assign(this, { [name]: value });
       }
-      new MutationObserver(() => this.#refresh()).observe(this, {
-        attributeFilter: ["signal", "token", "lang"],
-        childList: true,
-        characterData: true,
-        subtree: true,
-      });
     }
 
     get texts(): ShareTexts | undefined {
@@ -113,11 +109,16 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
 
     connectedCallback(): void {
       connected.add(this);
+      const attributeFilter = ["signal", "token", "lang"];
+      this.#observer.observe(this, { attributeFilter, childList: true, characterData: true, subtree: true });
+      this.#observer.observe(document.documentElement, { attributeFilter: ["lang"] });
       addEventListener("hashchange", this.#onHashChange);
       void inTurn(async () => {
         // The parser adds the children later, and the page's scripts may still set properties.
         await whenParsed();
-        if (!this.isConnected || this.#screen) return;
+        if (!this.isConnected) return;
+        // It was only moved, perhaps below another `lang`.
+        if (this.#screen) return this.#refresh();
         const link = linkInAddressBar(sharing);
         this.#start(holderOf(link) ? "" : link);
       });
@@ -126,8 +127,7 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
     disconnectedCallback(): void {
       connected.delete(this);
       removeEventListener("hashchange", this.#onHashChange);
-      // A question that nobody can answer any more would hold up all later changes.
-      this.#root.querySelector("dialog")?.close();
+      this.#observer.disconnect();
       // An element that was only moved is connected again by then.
       void inTurn(() => (this.isConnected ? undefined : this.#stop()));
     }
@@ -138,14 +138,16 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
         const link = linkInAddressBar(sharing);
         if (!screen) return;
         if (link === "") {
-          // The browser's Back. The page's anchors and other routes leave a transfer alone.
-          if (screen instanceof Receiver && location.href === withoutToken(screen.link)) await this.#show("");
+          // Other anchors and routes change nothing, and none ends a download.
+          const isBack =
+            screen instanceof Receiver && oldURL === screen.link && location.href === withoutToken(oldURL);
+          if (isBack && !screen.isRunning) await this.#show("");
           return;
         }
         const holder = holderOf(link);
-        if (holder && (holder !== this || screen instanceof Receiver)) return;
+        if (holder && (holder !== this || (screen instanceof Receiver && screen.isOpen))) return;
         if (screen instanceof Sender && !(await screen.mayOpen({ isOwn: holder === this })))
-          return history.replaceState(history.state, "", oldURL);
+          return returnTo(withoutToken(oldURL));
         await this.#show(link);
       });
 
@@ -156,7 +158,7 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
         if (!screen) return;
         const focused = document.activeElement;
         if (this.#elementTexts.update()) screen.redraw();
-        const server = serverOf(this, this.#options ?? {});
+        const server = serverOf(this);
         if (server !== this.#server && screen instanceof Receiver) screen.reconnect();
         this.#server = server;
         // A new screen takes the focus, here from the page's language menu.
@@ -166,8 +168,10 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
 
     /** Receives a token, or sends without one. The address bar follows, so that a reload resumes. */
     #navigate(token: string | undefined): Promise<void> {
-      return inTurn(() => {
+      return inTurn(async () => {
         const link = token === undefined ? "" : withToken(location.href, token);
+        // A share may have begun while a code was being checked.
+        if (link && this.#screen instanceof Sender && !(await this.#screen.mayOpen({ isOwn: false }))) return;
         if (link !== "") history.pushState(history.state, "", link);
         else if (this.#screen instanceof Receiver && linkInAddressBar(sharing) === this.link)
           history.pushState(history.state, "", withoutToken(this.link));
@@ -191,7 +195,7 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
     #start(link: string): void {
       const { text } = this.#elementTexts;
       this.#elementTexts.update();
-      this.#server = serverOf(this, this.#options ?? {});
+      this.#server = serverOf(this);
       const error = browserTrouble();
       if (error) {
         this.#root.replaceChildren(troubleCard(troubleOf(text, error)));
@@ -205,7 +209,7 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
         announcer: this.#announcer,
         events: this.#events,
         text,
-        settings: () => readSettings(this, this.#options ?? {}),
+        settings: () => readSettings(this),
         page: () => linkPage(this),
         restart: () => void inTurn(() => this.#show(link)),
         navigate: (token) => void this.#navigate(token),
@@ -216,6 +220,12 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
       if (screen instanceof Receiver) screen.start();
     }
   };
+}
+
+/** A router has to hear of it. Without a route, a navigation would load the page again. */
+function returnTo(url: string): void {
+  if (url.includes("#")) location.replace(url);
+  else history.replaceState(history.state, "", url);
 }
 
 /** Resolves after the page's deferred scripts and modules have run. */

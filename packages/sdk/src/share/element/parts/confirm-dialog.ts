@@ -26,11 +26,15 @@ export function confirmAction(parent: HTMLElement, { title, text, yes, no }: Con
         button(yes, { kind: "primary" }, answer("yes")),
       ),
     );
+    // It is a no too if the page hides or removes the element, so that nobody can answer.
+    const observer = new ResizeObserver(() => dialog.getClientRects().length === 0 && dialog.close());
     dialog.addEventListener("close", () => {
+      observer.disconnect();
       dialog.remove();
       resolve(dialog.returnValue === "yes");
     });
     parent.append(dialog);
     dialog.showModal();
+    observer.observe(dialog);
   });
 }

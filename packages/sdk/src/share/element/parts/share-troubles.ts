@@ -8,17 +8,27 @@ export class ShareTroubles extends TroubleList {
   readonly #text: Translate;
   /** As it was last shown: the texts may have changed since. */
   #down: Trouble | undefined;
+  #isRefused = false;
 
   constructor(text: Translate) {
     super(() => text("common.dismiss"));
     this.#text = text;
   }
 
+  override show(trouble: Trouble): void {
+    super.show(trouble);
+    if (trouble.code !== "signaling-refused") return;
+    // A server that refuses can be reached.
+    this.#isRefused = true;
+    if (this.#down) this.hide(this.#down);
+  }
+
   /** Says that the signaling server is down, for as long as it is. */
   showServer({ tracker }: ShareProgress): void {
     const down = troubleNamed(this.#text, "signaling-down");
     if (this.#down && (tracker !== "down" || this.#down.text !== down.text)) this.hide(this.#down);
-    if (tracker === "down") this.show(down);
+    if (tracker === "up") this.#isRefused = false;
+    if (tracker === "down" && !this.#isRefused) this.show(down);
     this.#down = down;
   }
 }

@@ -112,12 +112,19 @@ export class Download {
       confirm: (files) => this.#offer(files),
     });
     share.done.then(
-      () => this.#released ?? this.#context.events.ended("complete"),
+      () => this.#complete(),
       // The state shows a failure.
       () => undefined,
     );
     if (!this.#released) this.#show(share);
     return share;
+  }
+
+  /** A page may remove the element at this event, so a single file is saved first. */
+  async #complete(): Promise<void> {
+    this.#pace.now();
+    await this.#shown?.view.automaticDownload;
+    if (!this.#released) this.#context.events.ended("complete");
   }
 
   #newView(share: ReceivedShare): ReceivingView {
@@ -126,6 +133,7 @@ export class Download {
       share,
       troubles: this.#troubles,
       roster: this.#roster,
+      onSaving: () => this.#pace.request(),
       retype: password === undefined ? undefined : () => this.#end({ type: "password", wasWrong: false }),
       discard: () => void this.#discard(),
     });
@@ -196,7 +204,7 @@ export class Download {
     }
     view.show(progress, performance.now() - this.#openedAt);
     this.#title.setPrefix(titlePrefix(progress));
-    this.#warning.set(progress.state === "receiving" || view.isSaving);
+    this.#warning.set(this.isRunning);
   }
 
   #onProblem(share: ReceivedShare, error: RivuletError): void {

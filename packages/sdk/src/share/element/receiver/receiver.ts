@@ -27,6 +27,11 @@ export class Receiver implements Screen {
     return this.#download?.isRunning ?? false;
   }
 
+  /** False while it asks for a password, or shows how the download has ended. */
+  get isOpen(): boolean {
+    return !this.#card;
+  }
+
   start(): void {
     const { events, sharing } = this.#context;
     events.opened(this.link);

@@ -22,6 +22,7 @@ export interface ReceivingViewOptions {
   readonly share: ReceivedShare;
   readonly troubles: TroubleList;
   readonly roster: Roster;
+  readonly onSaving: () => void;
   readonly discard: () => void;
   /** Asks for the password again; undefined for a link without one. */
   readonly retype: (() => void) | undefined;
@@ -78,6 +79,10 @@ export class ReceivingView {
     return this.#save?.isSaving ?? false;
   }
 
+  get automaticDownload(): Promise<void> | undefined {
+    return this.#save?.automaticDownload;
+  }
+
   /** The user has just accepted the files, rather than on an earlier visit. */
   setAccepted(): void {
     this.#isAccepted = true;
@@ -109,8 +114,8 @@ export class ReceivingView {
 
   #showFiles(): void {
     const { text } = this.#context;
-    const { share, troubles } = this.#options;
-    const save = new SaveView(this.#context, { share, troubles, isAutomatic: this.#isAccepted });
+    const { share, troubles, onSaving } = this.#options;
+    const save = new SaveView(this.#context, { share, troubles, onSaving, isAutomatic: this.#isAccepted });
     this.#save = save;
     this.#files = new FilesView(share.files, {
       text,

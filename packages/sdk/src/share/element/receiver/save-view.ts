@@ -18,6 +18,8 @@ export interface SaveViewOptions {
   readonly troubles: TroubleList;
   /** A share of one file is saved as soon as it is complete. */
   readonly isAutomatic: boolean;
+  /** Saving has begun or ended. */
+  readonly onSaving: () => void;
 }
 
 /** What can be saved as one: `some` when the sender has lost the rest. */
@@ -35,18 +37,21 @@ export class SaveView {
   readonly #toFolder: HTMLButtonElement | undefined;
   /** The note on what the user saved; it replaces the general one. */
   #result: string | undefined;
+  readonly #onSaving: () => void;
   #isAutomatic: boolean;
+  #automaticDownload: Promise<void> | undefined;
   #isSavingToFolder = false;
   #isZipping = false;
   #savable: Savable = "not yet";
 
-  constructor(context: ScreenContext, { share, troubles, isAutomatic }: SaveViewOptions) {
+  constructor(context: ScreenContext, { share, troubles, isAutomatic, onSaving }: SaveViewOptions) {
     const { text } = context;
     // A download of the file alone would lose the empty folders.
     const isOneFile = share.files.length === 1 && share.emptyFolders.length === 0;
     this.#context = context;
     this.#share = share;
     this.#troubles = troubles;
+    this.#onSaving = onSaving;
     this.#isAutomatic = isAutomatic && isOneFile;
     const buttons = buttonRow();
     if (isOneFile) {
@@ -70,11 +75,16 @@ export class SaveView {
     return this.#isSavingToFolder || this.#isZipping;
   }
 
+  /** Settles when the browser has been given a single file, if that has begun. */
+  get automaticDownload(): Promise<void> | undefined {
+    return this.#automaticDownload;
+  }
+
   show(savable: Savable): void {
     this.#savable = savable;
     if (savable === "all" && this.#isAutomatic) {
       this.#isAutomatic = false;
-      void this.downloadFile(0);
+      this.#automaticDownload = this.downloadFile(0);
     }
     this.#draw();
   }
@@ -119,11 +129,13 @@ export class SaveView {
       const name = shownName(folder.name);
       const renames: Rename[] = [];
       this.#isSavingToFolder = true;
+      this.#onSaving();
       this.#report(text("save.saving", { name }));
       try {
         await this.#share.saveTo(folder, { onRenamed: (...rename) => renames.push(rename) });
       } finally {
         this.#isSavingToFolder = false;
+        this.#onSaving();
         this.#result = undefined;
         this.#draw();
       }
@@ -148,6 +160,7 @@ export class SaveView {
 
   #setZipping(isZipping: boolean): void {
     this.#isZipping = isZipping;
+    this.#onSaving();
     setLabel(this.#whenComplete, this.#context.text(isZipping ? "save.zipping" : "save.zip"));
     this.#draw();
   }
@@ -158,7 +171,10 @@ export class SaveView {
     } catch (error) {
       const trouble = troubleOf(this.#context.text, error);
       // The user stopped it.
-      if (trouble.code !== "aborted") this.#troubles.show(trouble);
+      if (trouble.code !== "aborted") {
+        this.#troubles.show(trouble);
+        this.#context.events.error(error);
+      }
     }
   }
 }

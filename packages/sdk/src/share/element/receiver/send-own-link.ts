@@ -1,5 +1,5 @@
 import { html } from "../../../platform/dom.ts";
-import { withoutToken } from "../page-links.ts";
+import { withoutToken } from "../../transfer/link-url.ts";
 import type { ScreenContext } from "../sharing.ts";
 
 /** A link to this page without its token, where the element sends. */

@@ -38,7 +38,7 @@ export class LinkView {
     this.element = html(
       "section",
       { class: "card-box link-box", part: "card link", "aria-labelledby": "link-title" },
-      html("h2", { id: "link-title" }, html("label", { for: "link" }, text("link.title"))),
+      html("label", { id: "link-title", for: "link" }, text("link.title")),
       this.#field,
       buttons,
     );

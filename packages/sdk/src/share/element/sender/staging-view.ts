@@ -35,6 +35,7 @@ export class StagingView {
   readonly #reading: HTMLElement;
   readonly #empty: HTMLElement;
   readonly #full: HTMLElement;
+  #isBusy = false;
 
   constructor(text: Translate, actions: StagingActions) {
     this.element = html("section", {
@@ -110,7 +111,7 @@ export class StagingView {
     const { fileCount, sizeBytes } = totalOf(items);
     setText(this.#total, formatFiles(this.#text, fileCount, sizeBytes));
     this.#notes.replaceChildren(...leftOutNotes(this.#text, items));
-    this.#send.disabled = fileCount === 0;
+    this.#send.disabled = fileCount === 0 || this.#isBusy;
     // What comes next is one key away.
     if (wasEmpty) this.#send.focus({ preventScroll: true });
   }
@@ -126,7 +127,10 @@ export class StagingView {
   }
 
   setBusy(isBusy: boolean): void {
+    this.#isBusy = isBusy;
     this.#send.disabled = isBusy;
+    // The link will have the files as they are now.
+    this.#list.inert = isBusy;
     setLabel(this.#send, this.#text(isBusy ? "choose.submitting" : "choose.submit"));
   }
 

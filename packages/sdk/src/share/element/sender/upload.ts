@@ -1,5 +1,5 @@
 import type { SentShare } from "../../browser/api.ts";
-import { withToken } from "../page-links.ts";
+import { withToken } from "../../transfer/link-url.ts";
 import { confirmAction } from "../parts/confirm-dialog.ts";
 import { DrawPace } from "../parts/draw-pace.ts";
 import { Roster } from "../parts/roster.ts";

@@ -20,8 +20,9 @@ export const CARDS = `
 }
 
 .card-box h3,
-.link-box h2 {
+.link-box label {
   font-size: 1.05em;
+  font-weight: 700;
   line-height: 1.4;
   letter-spacing: -0.01em;
 }
