@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import type { Ffmpeg } from "../live/find-ffmpeg.ts";
+import { outsideUrlNote } from "./outside-urls.ts";
 import { type Packaged, type PackageJob, PLAYLIST_NAME, packageFile } from "./package-file.ts";
 import { badVideo, type Stream, type VideoSource } from "./source.ts";
 
@@ -24,6 +25,8 @@ const NO_FFMPEG =
 export async function openOwnVideo(source: VideoSource, { ffmpeg, ...tools }: Tools): Promise<OwnVideo> {
   if (source.kind === "stream") {
     const { folder, playlist } = source;
+    const note = await outsideUrlNote(source);
+    if (note) tools.tell(note);
     return { folder, playlist, name: basename(folder), close: async () => {} };
   }
   const { path } = source;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Ffmpeg } from "../live/find-ffmpeg.ts";
-import { readTracks } from "./probe.ts";
+import { readTracks, type Tracks } from "./probe.ts";
 import { badVideo } from "./source.ts";
 
 export const PLAYLIST_NAME = "index.m3u8";
@@ -51,8 +51,8 @@ export async function packageFile(job: PackageJob): Promise<Packaged> {
   if (!tracks) throw badVideo(path, "is not a video: ffmpeg finds no video track in it.");
   const audio = (tracks.audioCodec === "aac" ? "-c:a copy" : "-c:a aac -ac 2").split(" ");
   const name = JSON.stringify(basename(path));
-  let whyEncoded = `Not all browsers play its ${tracks.videoCodec} video`;
-  if (tracks.videoCodec === "h264" && tracks.isYuv420) {
+  let whyEncoded = whyNotCopied(tracks);
+  if (!whyEncoded) {
     tell(`Packaging ${name} as HLS …`);
     const options = [...TRACKS, ...COPY, ...audio, ...HLS];
     const seconds = await write(job, options);
@@ -66,6 +66,14 @@ export async function packageFile(job: PackageJob): Promise<Packaged> {
   const options = [...TRACKS, ...ENCODE, ...audio, ...HLS];
   warnIfShort(job, await write(job, ["-t", String(MAX_ENCODED_SECONDS), ...options]));
   return { options, mbit: undefined };
+}
+
+/** Undefined if a stream copy plays as the file does. */
+export function whyNotCopied({ videoCodec, rarePixels, isRotated }: Tracks): string | undefined {
+  if (videoCodec !== "h264") return `Not all browsers play its ${videoCodec} video`;
+  if (rarePixels) return `Not all browsers play its ${rarePixels} H.264, only 8-bit 4:2:0`;
+  // Whether a copy keeps the rotation depends on ffmpeg's version. Encoding turns the frames themselves.
+  return isRotated ? "It is stored rotated, and a copy might not play upright" : undefined;
 }
 
 function warnIfShort({ tell }: PackageJob, seconds: readonly number[]): void {

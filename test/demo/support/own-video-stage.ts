@@ -21,6 +21,15 @@ export async function makeVideo(folder: string, name: string, options = H264): P
   await promisify(execFile)(program("ffmpeg"), [...args, `./${name}`], { cwd: folder });
 }
 
+/** Copies a video, and marks it as a phone does that was not held level. */
+export async function rotate(folder: string, from: string, to: string, degrees = 90): Promise<void> {
+  const run = (args: string) => promisify(execFile)(program("ffmpeg"), args.split(" "), { cwd: folder });
+  // The first form is that of ffmpeg 6 and later.
+  await run(`-display_rotation ${degrees} -i ${from} -c copy ${to}`).catch(() =>
+    run(`-i ${from} -c copy -metadata:s:v rotate=${degrees} ${to}`),
+  );
+}
+
 export async function openVideo(
   t: TestContext,
   folder: string,
