@@ -38,6 +38,8 @@ export interface GenerateOptions {
   /** Of each image's width and height. The time grows with its square. */
   readonly scale?: number;
   readonly onProgress?: (progress: GenerateProgress) => void;
+  /** The folder for unfinished files, for a caller that may have to remove it. */
+  readonly draft?: string | undefined;
 }
 
 /**
@@ -45,18 +47,25 @@ export interface GenerateOptions {
  * is already there. Takes a few seconds, once.
  */
 export async function ensureGenerated(dir: string, options: GenerateOptions = {}): Promise<void> {
-  const isMade = async () => (await readFile(join(dir, "edition"), "utf8").catch(() => "")) === EDITION;
-  if (await isMade()) return;
+  if (await isGenerated(dir)) return;
   await rm(dir, { recursive: true, force: true });
   // Another demo may start at the same time: the files of the first to finish stay, since it serves them already.
-  const draft = `${dir}-${randomUUID()}`;
+  const { draft = draftOf(dir) } = options;
   try {
     await generate(draft, options);
     await rename(draft, dir);
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
-    if (!(await isMade())) throw error;
+    if (!(await isGenerated(dir))) throw error;
   }
+}
+
+export async function isGenerated(dir: string): Promise<boolean> {
+  return (await readFile(join(dir, "edition"), "utf8").catch(() => "")) === EDITION;
+}
+
+export function draftOf(dir: string): string {
+  return `${dir}-${randomUUID()}`;
 }
 
 async function generate(dir: string, { scale = 1, onProgress }: GenerateOptions): Promise<void> {

@@ -1,17 +1,20 @@
 import { join } from "node:path";
 import { RivuletError } from "../../packages/sdk/src/base/errors.ts";
-import { ensureGenerated, GENERATED_DIR } from "../assets/generate.ts";
+import { ensureGenerated, GENERATED_DIR, isGenerated } from "../assets/generate.ts";
 import type { NetworkState } from "../src/network/state.ts";
+import { type BackgroundGallery, drawInBackground } from "./background-gallery.ts";
 import type { Channel } from "./live/channel.ts";
 import { findFfmpeg } from "./live/find-ffmpeg.ts";
 import { type DemoOptions, readOptions, USAGE } from "./options.ts";
 import { INTERRUPTED, runViewers } from "./run-viewers.ts";
-import { type Site, startSite } from "./site.ts";
+import { type Site, type SiteOptions, startSite } from "./site.ts";
 import { Terminal } from "./terminal.ts";
 import { type OwnVideo, openOwnVideo } from "./video/own-video.ts";
 import { findSource } from "./video/source.ts";
 import { ORIGIN_LATENCY_MS } from "./viewer-bandwidth.ts";
 
+// Tests bring a gallery with small images.
+const generatedDir = process.env.RIVULET_DEMO_GENERATED ?? GENERATED_DIR;
 const terminal = new Terminal(process.stdout);
 const tell = (text: string): void => terminal.line(`  ${text}`);
 
@@ -24,28 +27,29 @@ async function run(options: DemoOptions): Promise<number> {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.once(signal, () => interrupt.abort());
   let video: OwnVideo | undefined;
+  let gallery: BackgroundGallery | undefined;
   try {
     if (options.video !== undefined) {
       const source = await findSource(options.video, process.env.INIT_CWD ?? "");
       const ffmpeg = source.kind === "file" ? await findFfmpeg(process.env) : undefined;
       video = await openOwnVideo(source, { ffmpeg, signal: interrupt.signal, tell });
     }
-    return await serve(options, video, interrupt.signal);
+    if (!video || options.page !== "video") await drawGallery();
+    else if (!(await isGenerated(generatedDir))) gallery = drawInBackground(generatedDir, tell);
+    return await serve(options, { video, generating: gallery?.done }, interrupt.signal);
   } catch (error) {
     if (interrupt.signal.aborted) return INTERRUPTED;
     throw error;
   } finally {
-    await video?.close();
+    await Promise.all([video?.close(), gallery?.stop()]);
   }
 }
 
 async function serve(
   options: DemoOptions,
-  video: OwnVideo | undefined,
+  { video, generating }: Pick<SiteOptions, "video" | "generating">,
   interrupted: AbortSignal,
 ): Promise<number> {
-  // Tests bring a gallery with small images.
-  const generatedDir = process.env.RIVULET_DEMO_GENERATED ?? (await drawGallery());
   // Headless viewers of another page need no encoder, which would compete with them for the CPU.
   const isLiveWanted = options.viewers === 0 || options.page === "live";
   const channel = isLiveWanted ? { ffmpeg: await findFfmpeg(process.env) } : undefined;
@@ -53,6 +57,7 @@ async function serve(
   const site = await startSite({
     port,
     generatedDir,
+    generating,
     patience,
     originMbit,
     channel,
@@ -77,10 +82,9 @@ async function serve(
   }
 }
 
-/** Returns its folder. */
-async function drawGallery(): Promise<string> {
+async function drawGallery(): Promise<void> {
   let drew = false;
-  await ensureGenerated(GENERATED_DIR, {
+  await ensureGenerated(generatedDir, {
     onProgress({ name, done, of }) {
       if (!drew && !terminal.isTty) terminal.line("Generating the gallery's images (first start only) …");
       drew = true;
@@ -88,7 +92,6 @@ async function drawGallery(): Promise<string> {
     },
   });
   if (drew) terminal.note("");
-  return GENERATED_DIR;
 }
 
 function banner(site: Site, { viewers, originMbit }: DemoOptions, video: OwnVideo | undefined): void {

@@ -36,6 +36,8 @@ export interface SiteOptions {
   readonly port: number | undefined;
   /** The folder that `ensureGenerated` has filled. */
   readonly generatedDir: string;
+  /** Present while that folder is still being filled: resolves with whether it was. The site starts without it. */
+  readonly generating?: Promise<boolean> | undefined;
   /** How long the gallery's files wait for other viewers, seconds; undefined leaves that to the SDK. */
   readonly patience?: number | undefined;
   /** What the origin sends to each viewer, Mbit/s. */
@@ -79,6 +81,7 @@ const sdkDir = fileURLToPath(new URL("../../packages/sdk/dist/", import.meta.url
 export async function startSite({
   port,
   generatedDir,
+  generating,
   patience,
   originMbit = DEFAULT_ORIGIN_MBIT,
   channel: wanted,
@@ -92,7 +95,6 @@ export async function startSite({
   const videoPath = video ? `/video/${randomBytes(3).toString("hex")}/` : CLIP;
   const folders = { gallery: "/generated/gallery/", video: videoPath, live: "/live/" };
   const galleryDir = join(generatedDir, "gallery");
-  await addManifest(files, folders.gallery, galleryDir, []);
   // For the page "Together". The video page has no manifest.
   await addManifest(files, CLIP, join(publicDir, CLIP), ["*.m3u8"]);
   // At the site's root, whose pages are then in its scope.
@@ -100,7 +102,12 @@ export async function startSite({
   for (const { script, file } of new Set([HLS_JS, playerFor(video?.playlist ?? "")]))
     files.set(`/${script}`, new Uint8Array(await readFile(join(modulesDir, file))));
   const closers: (() => Promise<void>)[] = [];
+  let isClosed = false;
+  let lateGallery: Promise<void> | undefined;
   const close = async (): Promise<void> => {
+    isClosed = true;
+    // It may yet add a closer.
+    await lateGallery;
     await Promise.all(closers.map((closer) => closer()));
   };
   try {
@@ -141,11 +148,23 @@ export async function startSite({
     const gateway = devices && (await admitDevices(devices, origin));
     if (gateway) closers.push(gateway.close);
     const network = withNetwork ? await openSwitch(upgrades, tell) : undefined;
-    if (network) {
-      closers.push(network.close);
+    if (network) closers.push(network.close);
+    const openGallery = async (): Promise<void> => {
+      await addManifest(origin.files, folders.gallery, galleryDir, []);
+      if (!network) return;
       const manifestUrl = `${origin.url}${folders.gallery}rivulet.json`;
       closers.push(await runSuperPeer({ galleryDir, manifestUrl, onState: network.setSuperPeer }));
-    }
+    };
+    if (generating) {
+      network?.setSuperPeer({ kind: "missing", why: "It starts once the gallery's images are there." });
+      void generating.then((isFilled) => {
+        if (!isFilled || isClosed) return;
+        lateGallery = openGallery().then(
+          () => tell("The gallery's images are ready."),
+          (error: Error) => tell(`The gallery could not be opened: ${error.message}`),
+        );
+      });
+    } else await openGallery();
     return {
       origin,
       url: origin.url.replace("127.0.0.1", "localhost"),

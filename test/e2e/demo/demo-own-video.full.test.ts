@@ -18,6 +18,7 @@ import {
   leaveToPeers,
   makeVideo,
   openVideo,
+  rotate,
   type SegmentName,
 } from "../../demo/support/own-video-stage.ts";
 import { SLOW_MOTION } from "../../demo/support/slow-motion.ts";
@@ -33,7 +34,13 @@ const HLS = "-hls_time 4 -hls_playlist_type vod";
 const DASH = "-seg_duration 4 -f dash";
 
 /** Runs `npm start` in the user's folder, and ends it once it has said `enough`. `left`: its temporary videos. */
-async function npmStart(t: TestContext, cwd: string, video: string, enough = /Stop: Ctrl-C/) {
+async function npmStart(
+  t: TestContext,
+  cwd: string,
+  video: string,
+  enough = /Stop: Ctrl-C/,
+  gallery?: string,
+) {
   const temp = plant(t);
   // Without its cache, tsx compiles the server again.
   for (const name of readdirSync(tmpdir()))
@@ -45,7 +52,7 @@ async function npmStart(t: TestContext, cwd: string, video: string, enough = /St
       ...USER_ENV,
       FFMPEG_PATH: program("ffmpeg"),
       TMPDIR: temp,
-      RIVULET_DEMO_GENERATED: await smallGallery(),
+      RIVULET_DEMO_GENERATED: gallery ?? (await smallGallery()),
     },
     detached: true,
   });
@@ -74,6 +81,17 @@ test("npm start finds a file in the user's folder, changes nothing there, and cl
   assert.deepEqual(readFileSync(join(folder, "my clip.mp4")), before);
 });
 
+test("a first start plays a video before the gallery is there, and leaves no half of that", async (t) => {
+  const [folder, parent] = [plant(t, { "a.m3u8": "#EXTM3U\n" }), plant(t)];
+  const { output } = await npmStart(t, folder, ".", /Stop: Ctrl-C/, join(parent, "generated"));
+  assert.match(output, /in the background.*video\.html.*It starts once the gallery/s);
+  assert.doesNotMatch(output, /could not|Error/);
+  assert.deepEqual(
+    readdirSync(parent).filter((name) => name !== "generated"),
+    [],
+  );
+});
+
 test("npm start says in one line why it cannot play a file", async (t) => {
   const folder = plant(t, { "notes.mp4": "no video" });
   for (const [name, says] of [
@@ -96,6 +114,20 @@ test("a file in a codec that browsers lack is encoded again, and plays in segmen
   await viewer.complete();
   assert.ok((await viewer.segments()).length >= 9);
   assert.equal((await viewer.video()).height, 180);
+});
+
+test("a phone's portrait video plays upright", async (t) => {
+  const folder = plant(t);
+  await makeVideo(folder, "wide.mp4");
+  await rotate(folder, "wide.mp4", "phone.mov");
+  const viewer = await (await demoOf(t, await openVideo(t, folder, "phone.mov"))).open("/video.html");
+  await viewer.complete();
+  assert.equal((await viewer.video()).height, 320);
+});
+
+test("a file without audio plays, and is shared", async (t) => {
+  const { demo, viewer } = await openFirstViewer(t, "silent.mp4", `${H264} -an`);
+  await assertShared(demo, viewer, (number) => `index${number}.m4s`);
 });
 
 test("a file with one key frame is encoded again, in segments", async (t) => {
