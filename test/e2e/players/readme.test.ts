@@ -19,8 +19,8 @@ import {
 } from "./support/live-viewers.ts";
 
 const [VIDEO = ""] = /^### Video$.*?^##/ms.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
-const [, FLAGS = ""] = /```sh\nnpx rivulet-signal (.*?)```/s.exec(VIDEO) ?? [];
-const [, TAGS = ""] = /```html\n(.*?)```/s.exec(VIDEO) ?? [];
+const [, FLAGS = ""] = /^npx rivulet-signal (.*?)```/ms.exec(VIDEO) ?? [];
+const [TAGS = ""] = /(<script src=.*\n)+/.exec(VIDEO) ?? [];
 
 test("with the README's command and tags, two viewers share a live stream", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "rivulet-video-"));

@@ -33,7 +33,10 @@ test("the first steps of the README and of the site guide give a second visitor 
     /^## Try it on your machine$.*?^## /ms.exec(readFileSync(join(root, "docs/site.md"), "utf8")) ?? [];
   const [, inReadme = ""] =
     /^### A site's assets$.*?```sh\n(.*?)\n```/ms.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
-  assert.deepEqual(inReadme.replace(" public ", " site ").split("\n"), section.match(/^npx rivulet.*/gm));
+  assert.deepEqual(
+    inReadme.replace(" public ", " site ").match(/^npx rivulet.*/gm),
+    section.match(/^npx rivulet.*/gm),
+  );
   const blocks = section.replaceAll("8787", `${await freePort()}`).matchAll(/```\w+\n(.*?)```/gs);
   const [makeSite = "", html = "", prepare = "", servers = ""] = Array.from(blocks, ([, text]) => text);
   const folder = await installedProject(t, {});
