@@ -60,12 +60,12 @@ test("the example react-share sends a note from a dialog, across routes, to a vi
   const link = await createLink(sender.page);
   assert.match(link, new RegExp(`^${url}#/\\?share=[\\w-]{44}$`));
   for (const label of ["Close", "Home"]) await sender.page.locator(`::-p-text(${label})`).click();
-  await sender.page.waitForSelector("::-p-text(Files: sending)");
+  await sender.page.waitForFunction("document.body.innerText.includes('Files: sending')");
 
   const receiver = await visit(t, link);
   await shows(receiver.page, /Receive note\.txt\?/);
   await click(receiver.page, "Accept");
-  await receiver.page.waitForSelector("::-p-text(Files: received)");
+  await receiver.page.waitForFunction("document.body.innerText.includes('Files: received')");
   assert.deepEqual([...sender.complaints(), ...receiver.complaints()], []);
 });
 
