@@ -92,12 +92,13 @@ for (const { title, folder } of versionsOf("video.js"))
     fullTest(
       "the page's global hook still runs, and a header that it adds keeps a segment with the player",
       async (t) => {
+        // This header needs no preflight, and counts as a credential.
         const { viewer } = await openShort(
           t,
           `const hook = (options) => ({
           ...options,
           uri: options.uri + "?token=1",
-          ...(options.uri.endsWith("-3.ts") && { beforeSend: (xhr) => xhr.setRequestHeader("Accept-Language", "de") }),
+          ...(options.uri.endsWith("-3.ts") && { beforeSend: (xhr) => xhr.setRequestHeader("Content-Language", "de") }),
         });
         if (videojs.Vhs.xhr.onRequest) videojs.Vhs.xhr.onRequest(hook);
         else videojs.Vhs.xhr.beforeRequest = hook;
@@ -110,7 +111,7 @@ for (const { title, folder } of versionsOf("video.js"))
           [1, 2, 4].map((number) => `stream-${number}.ts?token=1`),
         );
         assert.equal(bypassed, SHORT.files["stream-3.ts"]?.byteLength);
-        assert.match(complaints(viewer).join(), /accept-language/);
+        assert.match(complaints(viewer).join(), /content-language/);
       },
     );
 

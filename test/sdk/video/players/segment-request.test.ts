@@ -13,6 +13,10 @@ test("a range is passed on unchanged, with the time that is left for it", () => 
   assert.deepEqual(playback, { dueInMs: 1500 });
 });
 
+test("a request with Accept-Language is shared, and keeps the header for the origin", () => {
+  assert.equal(new Headers(shared({ "Accept-Language": "de" })?.headers).get("accept-language"), "de");
+});
+
 test("a player's CMCD headers are passed on separately", () => {
   const { playback } =
     shared({ Range: "bytes=0-9", "CMCD-Session": 'sid="1"', "CMCD-Status": "rtp=2" }) ?? {};
