@@ -59,6 +59,9 @@ const BUILT = Object.fromEntries(
 
 const ours = (viewer: Viewer) => viewer.console.filter((line) => line.startsWith("[rivulet]"));
 
+/** A page logs each cause once, and the tests share a page. */
+const forgetSaid = ({ page }: Viewer) => page.evaluate('globalThis[Symbol.for("rivulet.said")]?.clear()');
+
 async function observe(
   { page }: Viewer,
   options: RunOptions,
@@ -109,7 +112,8 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
       viewer = await stage.open("/plain.html");
       plain = await load(viewer, { player, source: "none" });
     });
-    beforeEach(() => {
+    beforeEach(async () => {
+      await forgetSaid(viewer);
       linesBefore = ours(viewer).length;
     });
     afterEach(() => stage.origin.faults.clear());
@@ -178,7 +182,7 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
 
     it("leaves segments to the player after an error, and says so once", async () => {
       for (const [index, source] of casesOf(isVariant ? THROWING_IN_VARIANTS : THROWING, 3).entries()) {
-        await viewer.page.evaluate('globalThis[Symbol.for("rivulet.said")]?.clear()');
+        await forgetSaid(viewer);
         assert.deepEqual(await load(viewer, { player, source }), plain, source);
         assert.equal(newLines().length, index + 1, source);
         assert.match(newLines()[index] ?? "", /own loader takes over/);
