@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, it } from "node:test";
+import { MAX_SEGMENTS } from "#sdk/client/segments/segment-predictor.ts";
 import { holdResponses } from "../../support/hold-responses.ts";
 import type { TestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -111,11 +112,20 @@ describe("Chromium's own HLS player under the Service Worker", () => {
     const follower = await open(page, leader);
     assert.equal(await roleOf(follower.page), "follower");
     await hasPeer(follower);
+    // The tabs share a store, so the first leader must not prefetch as far as the last segments.
+    const held = await follower.holdRequest(`film-${SEGMENTS - MAX_SEGMENTS - 3}.ts`);
     await follower.play(url("film.m3u8"));
     await follower.reaches(2);
     await follower.stopServiceWorker();
     await follower.reaches(6);
+    await held.reached();
+    // If the buffer drains or the next engine starts late, a segment rightly goes to the origin.
+    await follower.page.$eval("video", (video) => video.pause());
     await leader.page.close();
+    await waitFor(async () => (await roleOf(follower.page)) === "leader");
+    await hasPeer(follower);
+    await held.release();
+    await follower.page.$eval("video", (video) => video.play());
     await loadsAll(follower);
     assert.ok((await follower.stats()).peerBytes > 0, "the new leader has peers again");
     await follower.seek(1);

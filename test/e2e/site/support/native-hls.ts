@@ -154,6 +154,28 @@ export class NativeViewer {
     if (error !== null) throw new Error(`The player failed: ${error}`);
   }
 
+  /** The player's request for this file reaches Rivulet only after `release`. */
+  async holdRequest(name: string): Promise<{ reached(): Promise<unknown>; release(): Promise<void> }> {
+    const gate = await this.page.evaluateHandle((name) => {
+      const rivulet = (window as unknown as PageWindow).Rivulet.current;
+      const fetch = rivulet.fetch.bind(rivulet);
+      const gate = { isReached: false, open: (): void => undefined };
+      const opened = new Promise<void>((open) => Object.assign(gate, { open }));
+      rivulet.fetch = async (...request) => {
+        if (request[0].endsWith(`/${name}`)) {
+          gate.isReached = true;
+          await opened;
+        }
+        return fetch(...request);
+      };
+      return gate;
+    }, name);
+    return {
+      reached: () => waitFor(() => gate.evaluate(({ isReached }) => isReached), { seconds: 45 }),
+      release: () => gate.evaluate(({ open }) => open()),
+    };
+  }
+
   stats() {
     return this.page.evaluate(() => (window as unknown as PageWindow).Rivulet.current.stats);
   }
