@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { deferred } from "#sdk/platform/timers.ts";
+import { queueRegistration } from "#sdk/site/registration-queue.ts";
 import { settled } from "../../support/client/sample.ts";
 import {
   FakeContainer,
@@ -110,21 +112,51 @@ test("what the page's policy forbids is called by the directive that has to allo
   );
 });
 
-test("a Service Worker that fails to install is not waited for, and the console says what its CSP must allow", async (t) => {
-  const container = Object.assign(new FakeContainer(), { ready: new Promise<never>(() => undefined) });
-  const installing = Object.assign(new EventTarget(), { state: "installing" });
-  container.register = async () => Object.assign(new FakeRegistration(), { installing });
-  const { workerClient, complaints } = linkedPage(t, { controlled: false, container });
-  setTimeout(() => {
-    installing.state = "redundant";
-    installing.dispatchEvent(new Event("statechange"));
-  }, 10);
-  assert.equal(await workerClient.serves(READY), false);
-  assert.match(
-    complaints.join(),
-    /its script's Content-Security-Policy header .*: add 'self' to connect-src\.$/,
-  );
+test("the registration is not looked up while the page's other script registers", async (t) => {
+  const container = new FakeContainer();
+  const lookUp = t.mock.method(container, "getRegistration");
+  const early = deferred();
+  void queueRegistration(container as never, () => early.promise);
+  linkedPage(t, { controlled: false, container });
+  await settled();
+  assert.equal(lookUp.mock.callCount(), 0);
+  container.registration = Object.assign(new FakeRegistration(), { active: container.worker });
+  early.resolve();
+  await waitFor(() => container.types.includes("claim"));
+  assert.deepEqual(container.registered, []);
 });
+
+test("the page's other script waits for this registration, and gets its turn after a failure", async (t) => {
+  const container = new FakeContainer();
+  const loaded = deferred();
+  container.register = () => loaded.promise.then(() => Promise.reject(new TypeError("404")));
+  linkedPage(t, { controlled: false, container });
+  const early = t.mock.fn(async () => undefined);
+  void queueRegistration(container as never, early);
+  await settled();
+  assert.equal(early.mock.callCount(), 0);
+  loaded.resolve();
+  await waitFor(() => early.mock.callCount() === 1);
+});
+
+for (const script of ["this", "the early"])
+  test(`a Service Worker of ${script} script that fails to install is not waited for, and the console says what its CSP must allow`, async (t) => {
+    const container = Object.assign(new FakeContainer(), { ready: new Promise<never>(() => undefined) });
+    const installing = Object.assign(new EventTarget(), { scriptURL: WORKER_URL, state: "installing" });
+    const registration = Object.assign(new FakeRegistration(), { installing });
+    if (script === "this") container.register = async () => registration;
+    else container.registration = registration;
+    const { workerClient, complaints } = linkedPage(t, { controlled: false, container });
+    setTimeout(() => {
+      installing.state = "redundant";
+      installing.dispatchEvent(new Event("statechange"));
+    }, 10);
+    assert.equal(await workerClient.serves(READY), false);
+    assert.match(
+      complaints.join(),
+      /its script's Content-Security-Policy header .*: add 'self' to connect-src\.$/,
+    );
+  });
 
 test("where storage is forbidden there is no Service Worker either, and no second warning", async (t) => {
   const container = new FakeContainer();

@@ -5,6 +5,7 @@ import { warnInConsole } from "../platform/console.ts";
 import { within } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import { loadUnderCsp } from "./csp.ts";
+import { queueRegistration } from "./registration-queue.ts";
 import type { ToServiceWorker } from "./service-worker/messages.ts";
 import { callServiceWorker } from "./service-worker-call.ts";
 import { handOverToSiteServiceWorker } from "./service-worker-handover.ts";
@@ -35,22 +36,18 @@ export async function registerServiceWorker(options: ServiceWorkerOptions): Prom
 async function register({ container, url, mayStore, startedMedia }: ServiceWorkerOptions): Promise<boolean> {
   const scope = scopeOf(url);
   try {
-    const found = await container.getRegistration().catch(() => null);
+    const registration = await queueRegistration(container, async () => {
+      const found = await container.getRegistration().catch(() => null);
+      const isNeeded = found === undefined || (found && (await isOutdated(found, url)));
+      return isNeeded ? loadUnderCsp(url, () => container.register(trustedUrl(url), { scope })) : found;
+    });
     // Browsers forbid Service Workers where they forbid storage, which the engine reports.
-    if (found === null) return false;
-    const isNeeded = !found || (await isOutdated(found, url));
-    const registration =
-      isNeeded && (await loadUnderCsp(url, () => container.register(trustedUrl(url), { scope })));
-    const watched = registration || found;
-    if (watched)
-      handOverToSiteServiceWorker({ container, registration: watched, onSiteWorker: siteWorkerStays });
-    const ready = await Promise.race([
-      container.ready,
-      ...(registration ? [installationFailed(registration)] : []),
-    ]);
+    if (!registration) return false;
+    handOverToSiteServiceWorker({ container, registration, onSiteWorker: siteWorkerStays });
+    const ready = await Promise.race([container.ready, installationFailed(registration, url)]);
     if (!ready) {
       // The site registered its own concurrently, and Rivulet's refused to replace it.
-      const own = watched?.waiting ?? watched?.active;
+      const own = registration.waiting ?? registration.active;
       if (own && !hasRivuletName(own)) return siteWorkerStays(own.scriptURL);
       return fail(
         `The Service Worker ${url} was not installed, because its script's Content-Security-Policy header blocks same-origin requests: add 'self' to connect-src.`,
@@ -104,10 +101,11 @@ function scopeOf(url: string): string {
   return folder;
 }
 
-/** Settles when the new Service Worker fails to install, as it does when its CSP blocks same-origin requests. */
-function installationFailed({ installing }: ServiceWorkerRegistration): Promise<undefined> {
+/** Settles when the Service Worker at `url` fails to install, as it does when its CSP blocks same-origin requests. */
+function installationFailed({ installing }: ServiceWorkerRegistration, url: string): Promise<undefined> {
   return new Promise((resolve) => {
-    installing?.addEventListener("statechange", () => {
+    if (installing?.scriptURL !== url) return;
+    installing.addEventListener("statechange", () => {
       if (installing.state === "redundant") resolve(undefined);
     });
   });

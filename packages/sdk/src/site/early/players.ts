@@ -6,6 +6,7 @@ import { trustedUrl } from "../../platform/trusted-url.ts";
 import { isCrossOrigin, pageUrl } from "../../platform/urls.ts";
 import { BYPASSES } from "../../protocol/advice/file-advice.ts";
 import { needsCrossOriginAttribute } from "../media-urls.ts";
+import { queueRegistration } from "../registration-queue.ts";
 import type { ToPage, ToServiceWorker } from "../service-worker/messages.ts";
 import { startedMedia } from "../started-media.ts";
 import { HeldPlayers, selectedUrl } from "./held-players.ts";
@@ -137,10 +138,12 @@ async function startServiceWorker(url: string): Promise<void> {
     if (data?.rivulet === "wake") post(container.controller, { rivulet: "awake" });
   });
   if (container.controller || !location.href.startsWith(new URL(".", url).href)) return;
-  const found = await container.getRegistration();
+  const found = await queueRegistration(
+    container,
+    async () => (await container.getRegistration()) ?? container.register(trustedUrl(url, "rivulet-early")),
+  );
   // The site's own Service Worker stays.
-  if (found && !hasRivuletName(found.installing ?? found.waiting ?? found.active)) return;
-  if (!found) await container.register(trustedUrl(url, "rivulet-early"));
+  if (!hasRivuletName(found.installing ?? found.waiting ?? found.active)) return;
   const { active } = await container.ready;
   if (container.controller || !hasRivuletName(active)) return;
   post(active, { rivulet: "claim", media: startedMedia(), keep: true });
