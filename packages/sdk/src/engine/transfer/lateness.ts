@@ -40,6 +40,8 @@ export class Lateness {
   /** How many more bytes the origin alone would have sent, and how many it may be. */
   #behindBytes = 0;
   #allowedBytes = 0;
+  /** The waits for first bytes. They join the allowance once the origin is measured, which may be after the start. */
+  #allowedMs = 0;
   /** What each lacked at the last update. */
   #missingBytes = new Map<WantId, number>();
   #since = 0;
@@ -60,7 +62,7 @@ export class Lateness {
     const before = this.#missingBytes;
     if (!all.some(([{ want }]) => before.has(want.want))) {
       this.#state = { is: "shared" };
-      this.#behindBytes = this.#allowedBytes = 0;
+      this.#behindBytes = this.#allowedBytes = this.#allowedMs = 0;
       this.#since = this.#updatedAt = now;
       this.#earlier = [];
     }
@@ -68,13 +70,18 @@ export class Lateness {
     let [arrivedBytes, restBytes] = [0, 0];
     for (const [{ want }, missingBytes] of all) {
       const { maxSlowdown = 1, firstByteMs } = want.deadline;
-      if (!before.has(want.want))
-        this.#allowedBytes += missingBytes * (maxSlowdown - 1) + (firstByteMs * bytesPerSecond) / second;
+      if (!before.has(want.want)) {
+        this.#allowedBytes += missingBytes * (maxSlowdown - 1);
+        this.#allowedMs += firstByteMs;
+      }
       arrivedBytes += (before.get(want.want) ?? missingBytes) - missingBytes;
       restBytes += missingBytes;
     }
-    if (isShared && bytesPerSecond > 0)
-      this.#behindBytes += ((now - this.#updatedAt) * bytesPerSecond) / second - arrivedBytes;
+    if (bytesPerSecond > 0) {
+      this.#allowedBytes += (this.#allowedMs * bytesPerSecond) / second;
+      this.#allowedMs = 0;
+      if (isShared) this.#behindBytes += ((now - this.#updatedAt) * bytesPerSecond) / second - arrivedBytes;
+    }
     this.#updatedAt = now;
     this.#missingBytes = new Map(all.map(([{ want }, missingBytes]) => [want.want, missingBytes]));
 
