@@ -12,7 +12,7 @@ import { reviewAudience } from "./audience.ts";
 import { checkConnectionsSoon } from "./connections.ts";
 import { abandonUnwanted, usedByOthers, yieldBackground } from "./downloads.ts";
 import { announceTimeoutAt, peersBeingDialled } from "./file-swarms.ts";
-import { isOutOfTurn, onOriginCancelled, onSegmentFallback } from "./segments.ts";
+import { arePeersFar, isOutOfTurn, onOriginCancelled, onSegmentFallback } from "./segments.ts";
 import { isInterestExpected } from "./sharing.ts";
 
 /*
@@ -41,6 +41,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     suppliers,
     maxFetchers: OriginFetchers.size,
     mayBeLargeAudience: open.audienceSize !== "small",
+    arePeersFar: withOrigin && arePeersFar(state),
     // An origin fetcher may play another rendition, or not reach our position for an hour.
     fetchers: withOrigin && !transfer.wants.playing ? (open.fetchers?.members(state.now) ?? []) : [],
     hasOrigin: open.origin,

@@ -48,6 +48,11 @@ const MIN_COPIES = 2;
 /** From this round trip on, a little packet loss keeps one connection from passing on a segment in time. */
 const FAR_MS = 60;
 
+export function arePeersFar({ peers }: EngineState): boolean {
+  const nearestMs = Math.min(...Array.from(peers.values(), (peer) => peer.baseRoundTripMs));
+  return Number.isFinite(nearestMs) && nearestMs > FAR_MS;
+}
+
 /** Sets when we fetch each block of a live segment from the origin, unless another viewer has by then. */
 function drawTurns(
   state: EngineState,
@@ -63,8 +68,6 @@ function drawTurns(
   const provenBytesPerSecond = uplink.provenBytesPerSecond(MIN_COPIES * streamBytesPerSecond);
   const bytesPerSecond = uploadAllowed ? Math.min(provenBytesPerSecond, state.uploadBytesPerSecond) : 0;
   const uploadMs = isSplit ? (bytes * second) / bytesPerSecond : 0;
-  const nearestMs = Math.min(...Array.from(peers.values(), (peer) => peer.baseRoundTripMs));
-  const isFar = Number.isFinite(nearestMs) && nearestMs > FAR_MS;
   const backoffMs = open.turnBackoffMs ?? 0;
   const { expected, origin } = open.transfer;
   const turnsMs = blockTurnsMs(
@@ -73,7 +76,7 @@ function drawTurns(
       blocks: blocks.length,
       uploadMs,
       isLarge,
-      isFar,
+      isFar: arePeersFar(state),
       isWholeOnly: origin.ignoresRanges,
       backoffMs,
     },

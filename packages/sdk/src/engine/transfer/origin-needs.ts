@@ -92,7 +92,7 @@ function fallsBackInRuns(input: OriginPlanInput, { window }: DuePiece): boolean 
 export function originNeeds(input: OriginPlanInput): OriginNeeds {
   const { transfer, context, sources } = input;
   const { geometry, origin, options, pieces, wants } = transfer;
-  const { now } = context;
+  const { now, arePeersFar } = context;
   const needs = new Map<number, Need>();
   const takenOver = new Set<number>();
   const withPeerSource = new Set<number>();
@@ -112,7 +112,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   );
   const times = fallbackTimes(geometry, due, (at) => {
     const one = due[at] as DuePiece;
-    if (fallsBackInRuns(input, one) && origin.covering(one.piece)) return "first";
+    if (fallsBackInRuns(input, one) && !arePeersFar && origin.covering(one.piece)) return "first";
     return dueSources[at] === "downloading" || dueSources[at] === "peer-fetching" ? "last" : "next";
   });
   const open = due.filter(({ piece }, at) => dueSources[at] !== "downloading" && !origin.covering(piece));
@@ -168,8 +168,11 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       needs.set(piece, isSmall(transfer, piece) || heads.has(piece) ? "immediate" : "queued");
       if (source === "peer-assigned") takenOver.add(piece);
     } else {
+      // The rest of a piece from a far peer is in flight, and would arrive twice.
+      const isInFlight = arePeersFar && source === "downloading" && !!pieces.download(piece)?.parts.length;
       const mayJoin =
-        fallsBackInRuns(input, one) || ((late || one.window.isMeasured) && source !== "downloading");
+        (fallsBackInRuns(input, one) && !isInFlight) ||
+        ((late || one.window.isMeasured) && source !== "downloading");
       const isNear = requestAt <= now + (one.window.coalesceMs ?? COALESCE_MS);
       if (mayJoin && isNear && now >= sparedUntil && source !== "undiscovered") needs.set(piece, "coalesced");
       wakeAt = Math.min(wakeAt, requestAt);

@@ -49,6 +49,8 @@ export interface PlanContext {
   readonly isDiscovering: boolean;
   /** When files stop waiting for them. */
   readonly discoveryTimeoutAt: number;
+  /** All peers are a long round trip away. */
+  readonly arePeersFar: boolean;
   readonly hasOrigin: boolean;
   /** Undefined until it is measured. */
   readonly originSpeed: OriginSpeed | undefined;
