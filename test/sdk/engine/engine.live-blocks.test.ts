@@ -17,6 +17,7 @@ function viewer({
   serves = true,
   playsAlong = true,
   uploads = true,
+  peersFirstMs = 0,
   options = {} as Partial<EngineOptions>,
 } = {}) {
   const live = liveContent(1);
@@ -38,6 +39,7 @@ function viewer({
       minBytesPerSecond: 1e9,
       reorderMs: 10 * second,
       turnsMs: second,
+      peersFirstMs,
     };
     stage.want({ content, resource, end: pieces * CHUNK, playing: true }, deadline);
     for (let atMs = 0; atMs <= FALLBACK_MS; atMs += 10) {
@@ -81,6 +83,12 @@ test("a segment that the uplink passes on in half of the wait is one request", (
     of(stage.effects, "fetch-origin").map(({ whole }) => whole),
     [true],
   );
+});
+
+test("while the origin may be full, that segment is split", () => {
+  const { stage, play } = viewer({ peersFirstMs: 1 });
+  play(30);
+  assert.equal(of(stage.effects, "fetch-origin").length, 2);
 });
 
 test("a slow uplink leaves even its first block to faster viewers for a while", () => {

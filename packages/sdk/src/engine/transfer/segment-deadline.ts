@@ -159,12 +159,12 @@ function catchesUp(
 
 /**
  * `uploads`: how often a viewer sends a block before others relay it. One request has as many blocks as it passes on in `request` of the
- * time until its fallback. A large audience has more neighbours to serve, and more viewers to take the other blocks. Over long round
- * trips, a connection carries less than the uplink.
+ * time until its fallback. A large audience has more neighbours to serve, and more viewers to take the other blocks. Time is `tight`
+ * over long round trips, where a connection carries less than the uplink, and while the origin may be full.
  */
 const SPLIT = {
   small: { uploads: 1, request: 0.5 },
-  far: { uploads: 1, request: 0.25 },
+  tight: { uploads: 1, request: 0.25 },
   large: { uploads: 4, request: 0 },
 };
 /** Turns come earlier by this share of that time, so that a fast uplink does not wait for its first. */
@@ -201,7 +201,7 @@ interface TurnFacts {
  * short for only a few, as in multicast feedback suppression (Nonnenmacher and Biersack 1999).
  */
 export function blockTurnsMs(
-  { firstByteMs, turnsMs = 0 }: Deadline,
+  { firstByteMs, turnsMs = 0, peersFirstMs }: Deadline,
   { blocks, uploadMs, isLarge, isFar, isWholeOnly, backoffMs }: TurnFacts,
   random: Random,
 ): number[] {
@@ -209,7 +209,7 @@ export function blockTurnsMs(
     isLarge
       ? turnsMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
       : Math.min(turnsMs, backoffMs);
-  const { uploads, request } = SPLIT[isLarge ? "large" : isFar ? "far" : "small"];
+  const { uploads, request } = SPLIT[isLarge ? "large" : isFar || peersFirstMs ? "tight" : "small"];
   const untilFallbackMs = Math.max(0, firstByteMs);
   const requestMs = request * untilFallbackMs;
   const count = uploadMs < blocks * requestMs ? Math.max(1, Math.ceil(uploadMs / requestMs)) : blocks;
