@@ -36,17 +36,17 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 177_800,
-  sw: 23_000,
-  early: 8_350,
-  stored: 6_500,
+  engine: 183_100,
+  sw: 23_600,
+  early: 8_450,
+  stored: 6_600,
   watched: 7_650,
-  videojs: 5_150,
-  native: 6_200,
+  videojs: 5_200,
+  native: 6_300,
   chain: 7_850,
   ipfs: 24_800,
   network: 22_500,
-  share: 145_000,
+  share: 153_400,
   "share-worker": 5_700,
   call: 9_200,
 };

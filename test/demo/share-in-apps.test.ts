@@ -141,10 +141,10 @@ test("of two elements, each takes only its own drops and pastes, and neither tak
   assert.equal(await drop(visitor, ["page.txt"], "body"), false);
   assert.equal(await paste(page, "nobody.png"), false);
   await drop(visitor, ["second.txt"], "rivulet-share + rivulet-share >>> .staging");
-  await page.waitForSelector(">>> .staged");
+  await page.waitForSelector(">>> .staged", { visible: true });
   await page.click("rivulet-share >>> .empty h2");
   await paste(page, "first.png");
-  await page.waitForSelector("textarea + rivulet-share >>> .staged");
+  await page.waitForSelector("textarea + rivulet-share >>> .staged", { visible: true });
   assert.deepEqual(await staged(page), ["first.png", "second.txt"]);
   await page.$eval("rivulet-share", (element) => element.remove());
   assert.equal(await paste(page, "only.png"), true);

@@ -106,7 +106,8 @@ export abstract class Rivulet {
 
   /**
    * A drop-in for the global `fetch`. Peers can serve a GET for a listed URL that follows redirects and has no `integrity`,
-   * no headers except `Range` and `Accept`, and no cache mode `no-store`, `reload` or `only-if-cached`.
+   * no headers except `Range`, `Accept`, `Accept-Language` and those for tracing, and no cache mode `no-store`, `reload` or
+   * `only-if-cached`.
    * @throws what `fetch` throws: the signal's reason on abort, a TypeError when the origin fails too.
    */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {

@@ -1,12 +1,14 @@
 // The types of `@rivulet/sdk/rivulet-share.js`.
 import type { RivuletError } from "../../base/errors.ts";
-import type { Shareable } from "../browser/api.ts";
+import type { SendOptions, Shareable } from "../browser/api.ts";
 import type { SharedFile } from "../format/file-stream.ts";
 import type { ShareProgress } from "../transfer/share.ts";
-import type { ShareElementOptions } from "./settings.ts";
 import type { ShareTexts } from "./texts.ts";
 
-export type { ShareElementOptions, ShareTexts };
+export type { ShareTexts };
+
+/** The options of `share` and `receive` that a site can give to the element. */
+export type ShareElementOptions = Partial<Omit<SendOptions, "password">>;
 
 /** `<rivulet-share>`, which `rivulet-share.js` defines. Its attributes are `signal`, `token` and `page`. */
 export interface ShareElement extends HTMLElement {

@@ -1,11 +1,8 @@
 import { RivuletError } from "../../base/errors.ts";
 import { badOption } from "../../platform/option-rules.ts";
 import { parseUrl } from "../../platform/urls.ts";
-import type { SendOptions, ShareOptions } from "../browser/api.ts";
+import type { ShareOptions } from "../browser/api.ts";
 import type { ShareElement } from "./api.ts";
-
-/** The options of `share` and `receive` that a site can give to the element. */
-export type ShareElementOptions = Partial<Omit<SendOptions, "password">>;
 
 /**
  * Reads the options when they are needed, so that a page that was opened while the site was down works once it is back.
