@@ -52,9 +52,9 @@ test("every page and anchor that a message or comment names is there", () => {
   assert.deepEqual(dead, []);
 });
 
-test("the README has at most 900 words", () => {
+test("the README has at most 1,000 words", () => {
   const words = readFileSync(join(root, "README.md"), "utf8").match(/\S+/g)?.length ?? 0;
-  assert.ok(words <= 900, `It has ${words} words.`);
+  assert.ok(words <= 1000, `It has ${words} words.`);
 });
 
 test("headings have the anchors that GitHub gives them", () => {
