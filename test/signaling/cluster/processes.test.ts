@@ -119,8 +119,10 @@ test("a peer that comes back at another process loses its old connection, and is
   await back.announce(content);
   assert.equal((await old.next("error")).code, "replaced");
   assert.deepEqual(await old.closed, { code: 4002, reason: "replaced" });
+  // The watcher sees one member before and after the move. This offer reaches its process behind the news of the move.
+  await untilSees(back, [eve]);
+  await introduce([back, bob], [watcher, eve]);
   await untilSees(watcher, [bob]);
-  await introduce([watcher, eve], [back, bob]);
   for (const client of [watcher, back]) client.socket.close();
 });
 
