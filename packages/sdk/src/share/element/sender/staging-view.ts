@@ -130,7 +130,7 @@ export class StagingView {
     this.#isBusy = isBusy;
     this.#send.disabled = isBusy;
     // The link will have the files as they are now.
-    this.#list.inert = isBusy;
+    for (const remove of this.#list.querySelectorAll("button")) remove.disabled = isBusy;
     setLabel(this.#send, this.#text(isBusy ? "choose.submitting" : "choose.submit"));
   }
 
@@ -162,6 +162,7 @@ export class StagingView {
     const remove = iconButton(this.#text("choose.remove", { name: shownName(item.name) }), ICON.cross, () =>
       this.#actions.remove(item),
     );
+    remove.disabled = this.#isBusy;
     return html(
       "li",
       {},

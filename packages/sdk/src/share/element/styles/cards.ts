@@ -84,7 +84,7 @@ export const CARDS = `
   gap: 16px;
   max-inline-size: 544px;
   margin: clamp(16px, 6vh, 64px) auto 0;
-  padding: clamp(28px, 5cqi, 48px) clamp(20px, 5cqi, 48px);
+  padding: clamp(28px, 5 * var(--_percent), 48px) clamp(20px, 5 * var(--_percent), 48px);
   box-shadow: var(--_shadow);
   text-align: center;
 }

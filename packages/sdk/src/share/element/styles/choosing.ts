@@ -33,7 +33,7 @@ export const CHOOSING = `
   align-content: center;
   justify-items: center;
   gap: 18px;
-  min-block-size: clamp(272px, 40cqi, 400px);
+  min-block-size: clamp(272px, 40 * var(--_percent), 400px);
   padding: 32px 20px;
   border: 2px dashed color-mix(in srgb, var(--_accent) 45%, var(--_line));
   border-radius: var(--_radius);

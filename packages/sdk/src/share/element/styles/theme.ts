@@ -39,6 +39,7 @@ export const THEME = `
 .root {
   ${colours((light) => light)}
   --_radius: var(--rivulet-radius, 14px);
+  --_percent: 1vw;
   --_sunken: color-mix(in srgb, var(--_ink) 7%, var(--_surface));
   --_field-line: color-mix(in srgb, var(--_muted) 78%, var(--_surface));
   --_calm-back: color-mix(in srgb, var(--_accent) 8%, var(--_surface));
@@ -57,6 +58,12 @@ export const THEME = `
   line-height: 1.5;
   text-align: -webkit-match-parent;
   text-align: match-parent;
+}
+
+@supports (width: 1cqi) {
+  .root {
+    --_percent: 1cqi;
+  }
 }
 
 @supports (color: light-dark(red, red)) {

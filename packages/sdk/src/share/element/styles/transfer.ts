@@ -67,7 +67,7 @@ export const TRANSFER = `
 .state {
   display: grid;
   gap: 10px;
-  padding: clamp(20px, 3cqi, 32px);
+  padding: clamp(20px, 3 * var(--_percent), 32px);
   border: 1px solid var(--_line);
   border-radius: calc(var(--_radius) * 1.4);
   background: var(--_surface);
@@ -86,7 +86,7 @@ export const TRANSFER = `
 }
 
 .state h2 {
-  font-size: clamp(1.4em, 1em + 1.6cqi, 1.9em);
+  font-size: clamp(1.4em, 1em + 1.6 * var(--_percent), 1.9em);
   overflow-wrap: anywhere;
 }
 
@@ -194,7 +194,7 @@ export const TRANSFER = `
 
 .alone .state {
   justify-items: center;
-  padding-block: clamp(32px, 6cqi, 52px);
+  padding-block: clamp(32px, 6 * var(--_percent), 52px);
   text-align: center;
 }
 
