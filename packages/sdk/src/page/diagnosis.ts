@@ -4,7 +4,7 @@ import { attempt } from "../base/attempt.ts";
 import type { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import type { RivuletEvents } from "../client/events.ts";
-import { downloadManifest } from "../client/manifest/manifest-loader.ts";
+import { downloadUnverified } from "../client/manifest/manifest-loader.ts";
 import { checkOptions } from "../client/option-checks.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { serviceUrl } from "../client/segments/service-offer.ts";
@@ -13,7 +13,7 @@ import { notFound, notListed } from "../client/segments/unlisted.ts";
 import { isServer, refuseOnServer } from "../client/server.ts";
 import type { SegmentQuery } from "../content/segment-query.ts";
 import { warnInConsole } from "../platform/console.ts";
-import { type Identity, sha256, webCryptoSha256 } from "../platform/crypto.ts";
+import { type Identity, webCryptoSha256 } from "../platform/crypto.ts";
 import { marked } from "../platform/origin/mark.ts";
 import { cannotConnect, refusal } from "../platform/tracker/connection.ts";
 import { checkWebRtc } from "../platform/webrtc/support.ts";
@@ -95,8 +95,8 @@ function socketError({ signal = "" }: GivenOptions, cause: unknown): RivuletErro
 
 async function manifestError(url: string): Promise<RivuletError | undefined> {
   try {
-    const file = { url, hasher: sha256, fetch: (url: string, init: RequestInit) => fetch(marked(url), init) };
-    const text = new TextDecoder().decode((await downloadManifest(file)).bytes);
+    const file = { url, fetch: (url: string, init: RequestInit) => fetch(marked(url), init) };
+    const text = new TextDecoder().decode((await downloadUnverified(file)).bytes);
     if (Array.isArray(attempt(() => JSON.parse(text).resources))) return undefined;
     return new RivuletError(
       "manifest-malformed",

@@ -71,15 +71,33 @@ async function readMessage(response: Response): Promise<void> {
 }
 
 /** A manifest's or a segment list's bytes, with their signature checked. */
-export async function downloadManifest({
-  url,
-  fetch,
-  key,
-  idleTimeoutMs = IDLE_TIMEOUT_MS,
-}: ManifestFile): Promise<{
+export async function downloadManifest(file: ManifestFile): Promise<{
   readonly bytes: Uint8Array;
   readonly url: string;
   readonly modified: string | null;
+}> {
+  const { url, key } = file;
+  const { bytes, response } = await downloadUnverified(file);
+  if (key !== undefined)
+    await checkSignature(bytes, { key, signature: response.headers.get(SIGNATURE_HEADER) });
+  return {
+    bytes,
+    url: response.redirected ? response.url : url,
+    modified: response.headers.get("last-modified"),
+  };
+}
+
+/**
+ * Checks no signature, so it only tells whether a manifest loads.
+ * @throws RivuletError `manifest-unreachable` or `manifest-too-large`.
+ */
+export async function downloadUnverified({
+  url,
+  fetch,
+  idleTimeoutMs = IDLE_TIMEOUT_MS,
+}: Pick<ManifestFile, "url" | "fetch" | "idleTimeoutMs">): Promise<{
+  readonly bytes: Uint8Array;
+  readonly response: Response;
 }> {
   const unreachable = (why: string, cause?: unknown) =>
     new RivuletError(
@@ -114,14 +132,7 @@ export async function downloadManifest({
       if (length > MAX_MANIFEST_BYTES) throw tooLarge;
       parts.push(part);
     }
-    const bytes = concatBytes(parts);
-    if (key !== undefined)
-      await checkSignature(bytes, { key, signature: response.headers.get(SIGNATURE_HEADER) });
-    return {
-      bytes,
-      url: response.redirected ? response.url : url,
-      modified: response.headers.get("last-modified"),
-    };
+    return { bytes: concatBytes(parts), response };
   } catch (cause) {
     if (cause instanceof RivuletError) throw cause;
     throw unreachable("is unreachable or timed out", cause);
