@@ -9,7 +9,7 @@ import { checkOptions } from "../client/option-checks.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { serviceUrl } from "../client/segments/service-offer.ts";
 import { suggestRules } from "../client/segments/token-hint.ts";
-import { notFound, notListed } from "../client/segments/unlisted.ts";
+import { notBesidePlaylist, notListed } from "../client/segments/unlisted.ts";
 import { isServer, refuseOnServer } from "../client/server.ts";
 import type { SegmentQuery } from "../content/segment-query.ts";
 import { warnInConsole } from "../platform/console.ts";
@@ -77,7 +77,7 @@ async function errorOf(obstacle: Obstacle, visit: BlockedVisit): Promise<Rivulet
       const { manifest: url, segment } = obstacle;
       const error = await manifestError(url);
       return error
-        ? notFound(obstacle, error, visit.waiting?.presence.welcome?.manifests)
+        ? notBesidePlaylist(obstacle, error, visit.waiting?.presence.welcome?.manifests)
         : notListed(segment, [{ file: { url }, manifest: {} }]);
     }
     case "own-tokens":

@@ -60,13 +60,27 @@ export function notListed(url: string, manifests: readonly SearchedManifest[]): 
   );
 }
 
+interface SearchedSegment {
+  readonly manifest: string;
+  readonly segment: string;
+}
+
 /** The manifest of a playlist did not load. `service`: what the signaling server offers for other hosts. */
 export function notFound(
-  { manifest, segment }: { readonly manifest: string; readonly segment: string },
+  searched: SearchedSegment,
   error: RivuletError,
   service?: ManifestServiceInfo,
 ): RivuletError {
-  if (!new URL(manifest).pathname.endsWith("/rivulet.json")) return refused(error);
+  const isBesidePlaylist = new URL(searched.manifest).pathname.endsWith("/rivulet.json");
+  return isBesidePlaylist ? notBesidePlaylist(searched, error, service) : refused(error);
+}
+
+/** As `notFound`, for the rivulet.json beside a playlist. */
+export function notBesidePlaylist(
+  { manifest, segment }: SearchedSegment,
+  error: RivuletError,
+  service?: ManifestServiceInfo,
+): RivuletError {
   const isMissing = error.code === "manifest-unreachable" || error.code === "manifest-malformed";
   if (!isMissing) return unlisted(error.message, error);
   return asProblem("segments-unlisted", notHashed(manifest, segment, service), error);
