@@ -7,10 +7,10 @@ export const VISITS = {
     scripts: scripts("hls", "waiting-reports", "spill"),
     budget: 37_300,
   },
-  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 37_500 },
+  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 37_000 },
   "a viewer who is told why nothing is saved": {
     scripts: scripts("hls", "waiting-reports", "diagnosis", "advice"),
-    budget: 44_400,
+    budget: 43_800,
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
