@@ -1,7 +1,9 @@
+import "#test/support/own-process.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { pageNotes } from "#sdk/client/page-notes.ts";
 import { statsOf } from "#sdk/client/stats/statistics.ts";
-import { isSharing } from "#sdk/page/advice/symptoms.ts";
+import { isSharing, Symptoms } from "#sdk/page/advice/symptoms.ts";
 
 test("a page that only uploads is sharing, and one with a single lucky segment is not", () => {
   const exchanges = [{ uploadedBytes: 5e6 }, { peerBytes: 5e6 }, { peerBytes: 1e6 }, {}];
@@ -9,4 +11,23 @@ test("a page that only uploads is sharing, and one with a single lucky segment i
     exchanges.map((counts) => isSharing(statsOf({ "not-on-peers": 20e6, ...counts }))),
     [true, true, false, false],
   );
+});
+
+test("a short video is no page's main video once the adapter has run, although it began to play before that", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const teaser = { currentSrc: "https://cdn.example/a.mp4", videoWidth: 64, duration: 30, controls: true };
+  Object.assign(globalThis, { addEventListener() {}, document: { querySelectorAll: () => [teaser] } });
+  const load = t.mock.fn(async () => ({ advise: async () => [] }));
+  const stopping = new AbortController();
+  t.after(() => stopping.abort());
+  const symptoms = new Symptoms(
+    { stats: statsOf({}), lists: () => false, on() {} } as never,
+    { options: { signal: "wss://signal.example" }, hasPlayer: false },
+    { load, signal: stopping.signal },
+  );
+  await symptoms.look();
+  assert.equal(load.mock.callCount(), 1);
+  pageNotes().hlsAt = 0;
+  await symptoms.look();
+  assert.equal(load.mock.callCount(), 1);
 });

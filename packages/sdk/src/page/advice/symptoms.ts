@@ -55,7 +55,7 @@ export class Symptoms {
   declare readonly rivulet: Pick<Rivulet, "stats" | "error" | "lists" | "lookUp" | "on">;
   declare readonly page: ObservedPage;
   readonly problems: Problem[] = [];
-  declare file: { readonly url: string; readonly isVideo?: boolean } | undefined;
+  declare file: { readonly url: string; readonly isVideo?: boolean; readonly isShort?: boolean } | undefined;
   /** A request of a script has failed without a status. */
   declare hasFailure: boolean | undefined;
   looksWithPeers = 0;
@@ -105,7 +105,8 @@ export class Symptoms {
     const { currentSrc: url } = video;
     if (video.paused || !video.videoWidth || isBackground(video)) return;
     if (url.startsWith("blob:")) this.#video = new WeakRef(video);
-    else if (url.startsWith("http") && !isClip(video)) this.file = { url, isVideo: true };
+    else if (url.startsWith("http") && !isClip(video))
+      this.file = { url, isVideo: true, isShort: video.duration <= MAX_ADVERT };
     this.lookSoon();
   }
 
@@ -119,6 +120,8 @@ export class Symptoms {
 
   /** Resolves with the mistakes that were found. The console gets the first of them. */
   async look(): Promise<Advice[]> {
+    // A teaser can start before the adapter's script has run.
+    if (this.file?.isShort && pageNotes().hlsAt !== undefined) this.file = undefined;
     if (this.#signal.aborted || !this.#hasSymptom) {
       pageNotes().cause = undefined;
       return [];

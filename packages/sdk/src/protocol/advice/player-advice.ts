@@ -79,7 +79,7 @@ export function plainVideo(url = "The video"): Advice {
   return {
     cause: "plain-video",
     why: `${url} is a plain video file, such as an MP4, and not an HLS or DASH stream.`,
-    fix: "Package it as HLS (ffmpeg -i FILE -c copy -hls_playlist_type vod index.m3u8) and play that with hls.js. To keep the file, run `rivulet prepare` on your site.",
+    fix: "Package it as HLS (ffmpeg -i FILE -c:v libx264 -hls_playlist_type vod index.m3u8) and play that with hls.js. To keep the file, run `rivulet prepare` on your site.",
   };
 }
 
