@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { MIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { checkOptions, MIN_MEMORY_BYTES } from "#sdk/client/option-checks.ts";
 import { DEFAULTS, type RivuletOptions } from "#sdk/client/options.ts";
 import { LEAST_UPLOAD_BYTES_PER_SECOND } from "#sdk/platform/option-rules.ts";
+import { TVS, useNavigator } from "../../support/platform/user-agents.ts";
 
 const PAGE = "https://site.example/shop/page.html";
 const NEEDED = { signal: "wss://signal.example", manifest: "/rivulet.json" };
@@ -167,4 +169,13 @@ test("the least and the most that is allowed is taken", () => {
 test("URLs become absolute, relative to the page", () => {
   const { signal, manifest } = check({ signal: "WSS://Signal.example", manifest: "../m.json?v=2" });
   assert.deepEqual([signal, manifest], ["wss://signal.example/", "https://site.example/m.json?v=2"]);
+});
+
+test("a TV has a smaller store by default, and a size that the site gives applies there too", (t) => {
+  const sizesOf = (given: object) => [check(given).quotaBytes / MIB, check(given).memoryBytes / MIB];
+  assert.deepEqual(sizesOf({}), [512, 96]);
+  useNavigator(t, { userAgent: TVS.lg });
+  assert.deepEqual(sizesOf({}), [128, 48]);
+  assert.deepEqual(sizesOf({ quotaBytes: 512 * MIB, memoryBytes: undefined }), [512, 48]);
+  assert.deepEqual(sizesOf({ memoryBytes: 96 * MIB }), [128, 96]);
 });

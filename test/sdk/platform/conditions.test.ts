@@ -8,6 +8,7 @@ import {
   type DocumentLike,
   type SharingLimit,
 } from "#sdk/platform/conditions.ts";
+import { TVS } from "../../support/platform/user-agents.ts";
 
 /** The conditions of a device and a page, by the default policy where no other is given. */
 function conditionsOf(
@@ -75,6 +76,19 @@ test("a phone or tablet that does not report its connection type uploads nothing
   ];
   for (const navigator of unmetered)
     assert.equal(conditionsOf(navigator).sharingLimit, "none", JSON.stringify(navigator));
+});
+
+test("a TV uploads unless it reports a metered connection", () => {
+  for (const userAgent of Object.values(TVS)) {
+    for (const connection of [undefined, {}, { type: "unknown" }, { type: "wifi" }, { type: "ethernet" }])
+      assert.equal(conditionsOf({ userAgent, connection }).sharingLimit, "none", userAgent);
+    assert.deepEqual(conditionsOf({ userAgent, connection: { type: "cellular" } }).because, ["metered"]);
+  }
+});
+
+test("a phone whose app has TV in its name still counts as metered", () => {
+  const userAgent = "Mozilla/5.0 (iPhone; CPU iPhone OS 17_0 like Mac OS X) Mobile/15E148 SmartTVGuide/2.1";
+  assert.deepEqual(conditionsOf({ userAgent, maxTouchPoints: 5 }).because, ["metered"]);
 });
 
 class Page extends EventTarget {

@@ -11,6 +11,7 @@ import {
   type OptionRule,
   oneOf,
 } from "../platform/option-rules.ts";
+import { storeLimits } from "../platform/store/limits.ts";
 import { type CheckedOptions, DEFAULTS, type GivenOptions, type RivuletOptions } from "./options.ts";
 import { mayStore } from "./policy/may-store.ts";
 
@@ -24,7 +25,13 @@ export function checkOptions(given: GivenOptions, pageUrl: string): CheckedOptio
   }
   checkNames(given, ["signal", "manifest", ...Object.keys(DEFAULTS)]);
   const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
-  const options: CheckedOptions = { ...DEFAULTS, signal: "", manifest: "", ...defined };
+  const options: CheckedOptions = {
+    ...DEFAULTS,
+    ...storeLimits(given),
+    signal: "",
+    manifest: "",
+    ...defined,
+  };
   const signal =
     given.signal === undefined && given.superPeers?.length ? "" : checkSignal(given.signal, pageUrl);
   const manifest = given.manifest === undefined ? "" : checkManifestUrl(given.manifest, pageUrl);

@@ -49,9 +49,15 @@ export interface RivuletOptions {
    * Safari never does, nor do browsers without data channels in workers.
    */
   readonly engineWorker?: string | false | undefined;
-  /** The size of the IndexedDB cache (LRU). It takes at most half of what the site's own data leaves of the browser's quota. */
+  /**
+   * The size of the IndexedDB cache (LRU). It takes at most half of what the site's own data leaves of the browser's quota. On a
+   * TV, or with up to 2 GB of memory, the default is 128 MiB.
+   */
   readonly quotaBytes?: number;
-  /** The size of the memory cache; at least 48 MiB. Live segments have at most as much again, and stored segments three quarters. */
+  /**
+   * The size of the memory cache; at least 48 MiB, which is the default on a TV, or with up to 2 GB of memory. Live segments have
+   * at most as much again, and stored segments three quarters.
+   */
   readonly memoryBytes?: number;
 
   // Deadlines
@@ -138,7 +144,7 @@ export interface SearchOptions {
   readonly limit?: number;
 }
 
-/** The default of each option. */
+/** The default of each option. A small device has lower ones for `quotaBytes` and `memoryBytes`. */
 export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   streamDiscovery: true,
   streamId: undefined,

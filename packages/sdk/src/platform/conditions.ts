@@ -1,3 +1,5 @@
+import { isTv } from "./device.ts";
+
 /** How far a page's sharing is limited. `no-peers` forbids uploads too. */
 export type SharingLimit = "none" | "no-uploads" | "no-peers";
 
@@ -115,7 +117,11 @@ export function isMetered({ connection, userAgent = "", maxTouchPoints = 0 }: Na
   const { metered, type } = connection ?? {};
   if (metered || type === "cellular") return true;
   // An iPad, and an iPhone that requests the desktop site, pose as a Mac, but have a touchscreen.
-  const isMobile = /Mobi|Android/.test(userAgent) || (/Macintosh/.test(userAgent) && maxTouchPoints > 1);
+  // An Android TV says `Mobile` too, and has none. A phone may run an app that has TV in its name.
+  const isMobile =
+    maxTouchPoints > 1
+      ? /Mobi|Android|Macintosh/.test(userAgent)
+      : /Mobi|Android/.test(userAgent) && !isTv({ userAgent });
   return isMobile && metered !== false && type !== "wifi" && type !== "ethernet";
 }
 

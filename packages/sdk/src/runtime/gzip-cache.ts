@@ -1,5 +1,6 @@
 import { ByteCache } from "../base/byte-cache.ts";
 import { KIB, MIB } from "../base/bytes.ts";
+import { memoryLimit } from "../platform/device.ts";
 import { gzip } from "../platform/gzip.ts";
 
 const MAX_BYTES = 16 * MIB;
@@ -17,7 +18,7 @@ interface Entry {
 export class GzipCache {
   readonly #entries: ByteCache<string, Entry>;
 
-  constructor(maxBytes = MAX_BYTES) {
+  constructor(maxBytes = memoryLimit(MAX_BYTES)) {
     this.#entries = new ByteCache(maxBytes);
   }
 

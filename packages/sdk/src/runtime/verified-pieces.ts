@@ -4,6 +4,7 @@ import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { matchesPiece } from "../content/piece-hash.ts";
 import type { Hasher, PieceStore } from "../engine/ports.ts";
+import { memoryLimit } from "../platform/device.ts";
 import type { Payload } from "../protocol/payload.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
 import type { StoredSegments } from "./stored-segments.ts";
@@ -27,7 +28,9 @@ export class VerifiedPieces {
   /** Pieces whose bytes in the store were hashed since this page began. */
   readonly #verified = new Set<number>();
   /** The received parts of verified pieces. The store has a copy, so nobody else reads these bytes. */
-  readonly #received = new ByteCache<number, { parts: Uint8Array[]; byteLength: number }>(MAX_RECEIVED_BYTES);
+  readonly #received = new ByteCache<number, { parts: Uint8Array[]; byteLength: number }>(
+    memoryLimit(MAX_RECEIVED_BYTES),
+  );
   readonly #names = new Map<number, string>();
 
   constructor(parts: {

@@ -1,8 +1,9 @@
-import { DEFAULTS, type GivenOptions } from "../client/options.ts";
+import type { GivenOptions } from "../client/options.ts";
 import { mayStore } from "../client/policy/may-store.ts";
 import type { Rivulet } from "../client/rivulet.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { type Load, loadOf, observeTimings, type Timing } from "../platform/loads.ts";
+import { storeLimits } from "../platform/store/limits.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { readCache } from "./seeding/cache-reader.ts";
 import { readThrough } from "./seeding/remote-cache.ts";
@@ -36,7 +37,7 @@ export function adoptFromHttpCache(
   site?: SiteParts,
 ): () => void {
   const { options = {}, wasControlled = true } = site ?? {};
-  const { memoryBytes = DEFAULTS.memoryBytes, quotaBytes = DEFAULTS.quotaBytes } = options;
+  const { memoryBytes, quotaBytes } = storeLimits(options);
   const seeder = new Seeder({
     engine,
     cache: httpCache(serviceWorker),

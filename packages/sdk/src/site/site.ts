@@ -9,7 +9,7 @@ import type { JoinedPage } from "../page/tabs/joined-page.ts";
 import type { LeaderTab } from "../page/tabs/leader-tab.ts";
 import type { OriginRequests, RoleEnvironment } from "../page/tabs/tab-role.ts";
 import type { TabPage, TagVisit } from "../page/tag-visit.ts";
-import { DEFAULT_MEMORY_BYTES, DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
+import { storeLimits } from "../platform/store/limits.ts";
 import { deferred } from "../platform/timers.ts";
 import { parseUrl } from "../platform/urls.ts";
 import { earlyScript } from "./early/link.ts";
@@ -136,7 +136,7 @@ export class Site implements TabPage {
   }
 
   get #storeBytes(): number {
-    const { quotaBytes = DEFAULT_QUOTA_BYTES, memoryBytes = DEFAULT_MEMORY_BYTES } = this.#visit.options;
+    const { quotaBytes, memoryBytes } = storeLimits(this.#visit.options);
     return this.#mayStore ? quotaBytes : memoryBytes;
   }
 

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { setImmediate as nextTask } from "node:timers/promises";
 import { MIB } from "#sdk/base/bytes.ts";
 import { HeldSegments, type Spill } from "#sdk/page/presence/held-segments.ts";
+import { TVS, useNavigator } from "../../../support/platform/user-agents.ts";
 
 const BODY = new Uint8Array(10 * MIB);
 
@@ -35,6 +36,12 @@ test("a segment that reaches the disk after the engine has started is handed ove
   assert.equal(held.take().length, 2);
   await nextTask();
   assert.deepEqual(late, ["0"]);
+});
+
+test("a TV keeps half as much in memory", async (t) => {
+  useNavigator(t, { userAgent: TVS.samsung });
+  assert.deepEqual((await hold(3, stored)).taken, ["0 disk", "1 disk", "2 memory"]);
+  assert.equal((await hold(30, () => new Promise(() => undefined))).spills, 5);
 });
 
 test("live segments are not spilled", async () => {

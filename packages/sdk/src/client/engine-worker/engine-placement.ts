@@ -2,6 +2,7 @@ import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { Hasher, Transport } from "../../engine/ports.ts";
+import { memoryLimit } from "../../platform/device.ts";
 import type { CreatePeer } from "../../platform/webrtc/peer-connection.ts";
 import type { CreateEngine } from "../../runtime/running-engine.ts";
 import { noLoader } from "../bundle.ts";
@@ -55,7 +56,7 @@ function inPage({
   hasher,
 }: PlacementParts): EnginePlacement {
   const { workerScript = bundle.workerScript ?? noLoader, store: open } = environment;
-  const maxHeldBytes = options.store === "indexeddb" ? MAX_HELD_BYTES : 0;
+  const maxHeldBytes = options.store === "indexeddb" ? memoryLimit(MAX_HELD_BYTES) : 0;
   const preparing = workerScript().then((script) => {
     if (script.MESSAGES_VERSION !== MESSAGES_VERSION)
       throw new RivuletError("worker-unavailable", "rivulet-worker.js is from another release: update it.");

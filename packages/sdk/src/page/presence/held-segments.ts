@@ -1,5 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import type { KeptDetails } from "../../client/segments/playback.ts";
+import { memoryLimit } from "../../platform/device.ts";
 
 const MAX_MEMORY_BYTES = 24 * MIB;
 /** A slow disk, or a script that never loads, holds no more than this in memory. */
@@ -43,7 +44,7 @@ export class HeldSegments {
   add(url: string, body: Uint8Array, details: KeptDetails, spill?: Spill): number {
     let droppedBytes = 0;
     this.latest.push({ url, body, details, sizeBytes: body.byteLength, loadedAt: performance.now() });
-    while (this.latest.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > MAX_MEMORY_BYTES) {
+    while (this.latest.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > memoryLimit(MAX_MEMORY_BYTES)) {
       // Also those that stay in memory, which a reload would lose.
       this.spillAll(spill);
       const oldest = this.latest.shift() as HeldSegment;
@@ -64,7 +65,11 @@ export class HeldSegments {
 
   async #spill(segment: HeldSegment, spill: Spill): Promise<void> {
     const { body, details, sizeBytes } = segment;
-    if (details.playback?.live || this.#tried.has(segment) || this.#spillingBytes > MAX_SPILLING_BYTES)
+    if (
+      details.playback?.live ||
+      this.#tried.has(segment) ||
+      this.#spillingBytes > memoryLimit(MAX_SPILLING_BYTES)
+    )
       return;
     this.#tried.add(segment);
     this.#spillingBytes += sizeBytes;

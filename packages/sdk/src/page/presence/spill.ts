@@ -20,7 +20,7 @@ import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { sha256 } from "../../platform/crypto.ts";
 import { canReadHttpCache } from "../../platform/origin/http-cache.ts";
 import { DATABASE, SEGMENT } from "../../platform/store/indexeddb-records.ts";
-import { DEFAULT_QUOTA_BYTES } from "../../platform/store/limits.ts";
+import { storeLimits } from "../../platform/store/limits.ts";
 import { RecordWriter } from "../../platform/store/record-writer.ts";
 import { type IndexedSegment, openSegmentIndex } from "../../platform/store/segment-index.ts";
 import type { Spill } from "./held-segments.ts";
@@ -35,8 +35,7 @@ interface SpillVisit {
 }
 
 export function openSpill({ options, page }: SpillVisit, swarms: Pick<PageSwarms, "listingOf">): Spill {
-  const { quotaBytes = DEFAULT_QUOTA_BYTES } = options;
-  const writer = new RecordWriter(DATABASE, quotaBytes, page.signal);
+  const writer = new RecordWriter(DATABASE, storeLimits(options).quotaBytes, page.signal);
   const index = openSegmentIndex();
   let last = { viewing: 0, loadedAt: Number.NEGATIVE_INFINITY };
 
