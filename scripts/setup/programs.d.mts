@@ -2,6 +2,8 @@
 export type ProgramName =
   | "chromium"
   | "chromium-headless-shell"
+  | "chromium-87"
+  | "chromium-69"
   | "firefox"
   | "webkit"
   | "xvfb"

@@ -9,6 +9,7 @@ import { download, SetupError } from "./download.mjs";
  * `names` are looked for on PATH, unless the variable `env` says where the program is. `instead`: a slower program that does
  * the same. `unpack`: Debian packages that are unpacked into the project's cache, because installing `debianPackage` would
  * enable and start a service. `condaPackage`: from conda-forge into that cache, for what Debian lacks.
+ * `libraries`: Debian packages that it needs beside that.
  */
 const PROGRAMS = {
   chromium: {
@@ -27,6 +28,22 @@ const PROGRAMS = {
     debianPackage: "chromium-headless-shell",
     versionFlag: "--version",
     instead: "chromium",
+  },
+  // Old releases of Qt WebEngine are old releases of Chromium. The program is a Python that can load one.
+  "chromium-87": {
+    env: "CHROMIUM_87_PYTHON",
+    names: [],
+    elsewhere: ["/usr/bin/python3"],
+    debianPackage: "python3-pyqt5.qtwebengine",
+    versionFlag: "-cimport PyQt5.QtWebEngineWidgets",
+  },
+  "chromium-69": {
+    env: "CHROMIUM_69_PYTHON",
+    names: [],
+    elsewhere: [join(unpackedFolder("chromium-69"), "usr/bin/python")],
+    condaPackage: "pyqtwebengine=5.12",
+    libraries: ["libpci3"],
+    versionFlag: "-cimport PyQt5.QtWebEngineWidgets",
   },
   firefox: {
     env: "FIREFOX_PATH",
@@ -241,8 +258,9 @@ function installOrFallBack(name) {
 }
 
 function install(name) {
-  const { debianPackage, condaPackage, unpack } = PROGRAMS[name];
+  const { debianPackage, condaPackage, unpack, libraries } = PROGRAMS[name];
   const advice = adviceFor(name);
+  if (libraries && canInstall()) installPackages(libraries, advice);
   if (condaPackage) installFromConda(condaPackage, join(unpackedFolder(name), "usr"), advice);
   else if (!canInstall()) throw new SetupError(advice);
   else if (unpack) unpackPackages(unpack, unpackedFolder(name), advice);

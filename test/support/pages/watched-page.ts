@@ -12,7 +12,7 @@ export async function watchedPage(
   page.on("console", (message) => consoleLines.push(message.text()));
   page.on("pageerror", (error) => consoleLines.push(String(error)));
   // Functions that run in the page may come from tsx, which names them through this helper.
-  await page.evaluateOnNewDocument("globalThis.__name = (named) => named");
+  await page.evaluateOnNewDocument("self.__name = (named) => named");
   await prepare?.(page);
   return { page, consoleLines };
 }

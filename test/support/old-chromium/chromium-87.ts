@@ -1,0 +1,7 @@
+import { program } from "../../../scripts/setup/programs.mjs";
+import { launchQtWebEngine, type OldChromium, type OldChromiumOptions } from "./launch.ts";
+
+/** The engine of LG's TVs of 2022. */
+export function launchChromium87(options: OldChromiumOptions = {}): Promise<OldChromium> {
+  return launchQtWebEngine(program("chromium-87"), options);
+}
