@@ -79,10 +79,10 @@ export async function launchQtWebEngine(
   };
   try {
     const socketPath = join(profile, "devtools");
-    const { id } = await waitFor(
+    const id = await waitFor(
       () => {
         if (hasEnded) throw new Error(`Qt WebEngine did not start: ${log}`);
-        return findPage(socketPath).catch(() => undefined);
+        return findPageId(socketPath).catch(() => "");
       },
       { seconds: 60 },
     );
@@ -106,8 +106,8 @@ export async function launchQtWebEngine(
   }
 }
 
-async function findPage(socketPath: string): Promise<{ readonly id: string } | undefined> {
+async function findPageId(socketPath: string): Promise<string> {
   const [response] = await once(get({ socketPath, path: "/json/list", agent: false }), "response");
   const targets = (await json(response)) as { id: string; type: string }[];
-  return targets.find(({ type }) => type === "page");
+  return targets.find(({ type }) => type === "page")?.id ?? "";
 }
