@@ -17,6 +17,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^\?\.addRoutes in site\/service-worker\//, "called with ?."],
   [/resultingClientId in site\/service-worker\//, "without it, the missing manifest alone shows a removal"],
   [/^\?\.(getBattery|charging) in platform\/conditions/, "called with ?."],
+  [/^\?\.deviceMemory in platform\/device/, "only compared: undefined is not small"],
   [/^\?\.(trustedTypes|createPolicy) in platform\/trusted-url/, "called with ?."],
   [
     /^\?\.(rangeStart|rangeEnd|audioTracks|streaming|presentationTime) in video\/players\//,
