@@ -5,7 +5,7 @@ import { build } from "esbuild";
 import { root } from "../root.mjs";
 
 /** The oldest versions that the scripts run in, by MDN's names. Tests hold their syntax and their APIs to these. */
-export const OLDEST_BROWSERS = { chrome: 100, firefox: 100, safari: 15.4, safari_ios: 15.4 };
+export const OLDEST_BROWSERS = { chrome: 85, firefox: 100, safari: 15.4, safari_ios: 15.4 };
 
 /**
  * Resolves each dependency of simple-peer to the stand-in of the same name, instead of to Node polyfills. A dependency
@@ -31,6 +31,9 @@ export function browserOptions() {
       "es2022",
       ...Object.entries(OLDEST_BROWSERS).map(([name, version]) => name.replace("safari_", "") + version),
     ],
+    // esbuild lowers `?.` before Chromium 91 for a bug with spread arguments (v8:11558), at 1 kB for every viewer. A test keeps
+    // that form out instead.
+    supported: { "optional-chain": true },
     conditions: ["rivulet-source"],
     define: { global: "globalThis", "process.env.NODE_ENV": '"production"' },
     plugins: [simplePeerStandIns],

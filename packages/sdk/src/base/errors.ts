@@ -145,7 +145,10 @@ export class RivuletError extends Error {
   }
 
   constructor(code: ErrorCode, message: string, options?: { readonly cause?: unknown }) {
-    super(message, options);
+    super(message);
+    // Chromium 85 ignores the option.
+    if (options && "cause" in options)
+      Object.defineProperty(this, "cause", { value: options.cause, writable: true, configurable: true });
     this.code = code;
   }
 }

@@ -1,3 +1,5 @@
+import { hasOwn } from "./compat.ts";
+
 /** True for a status that is worth retrying. 501 and 505 are permanent: they mean unsupported (RFC 9110 §15.6). */
 export function isTransientStatus(status: number): boolean {
   return status === 408 || status === 429 || (status >= 500 && status !== 501 && status !== 505);
@@ -86,5 +88,5 @@ const MEDIA_TYPES: Readonly<Record<string, string>> = {
 /** The media type for a file's name; undefined when the browser should decide. */
 export function mediaTypeOf(name: string): string | undefined {
   const extension = /\.([^./]+)$/.exec(name)?.[1]?.toLowerCase() ?? "";
-  return Object.hasOwn(MEDIA_TYPES, extension) ? MEDIA_TYPES[extension] : undefined;
+  return hasOwn(MEDIA_TYPES, extension) ? MEDIA_TYPES[extension] : undefined;
 }

@@ -1,4 +1,5 @@
 import { asRivuletError, RivuletError } from "../base/errors.ts";
+import { abortWith, throwIfAborted } from "../platform/abort.ts";
 import { within } from "../platform/timers.ts";
 import { manifestTimeoutMs } from "./deadlines.ts";
 import { ManifestRetries } from "./manifest/manifest-retries.ts";
@@ -68,7 +69,7 @@ export class Lifecycle {
   async destroy(): Promise<void> {
     const { session } = this;
     this.current = { state: "destroyed" };
-    this.#destroyed.abort(new RivuletError("destroyed", "Rivulet was destroyed during startup."));
+    abortWith(this.#destroyed, new RivuletError("destroyed", "Rivulet was destroyed during startup."));
     this.retries.close();
     await session?.close();
   }
@@ -81,12 +82,12 @@ export class Lifecycle {
     const { signal } = this.#destroyed;
     try {
       // React's strict mode destroys its first instance immediately.
-      signal.throwIfAborted();
+      throwIfAborted(signal);
       if (environment.isServer) refuseOnServer(this.#given);
       // Only once: the page's URL may change before a retry.
       this.options ??= checkOptions(this.#given, environment.pageUrl);
       const session = await startSession({ ...parts, options: this.options }, ipfs, { signal, retry });
-      signal.throwIfAborted();
+      throwIfAborted(signal);
       this.current = { state: "running", session };
       onRunning();
       if (retry) emitter.emit("recovered", { state: "running" });

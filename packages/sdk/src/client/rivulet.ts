@@ -2,6 +2,7 @@ import { RivuletError } from "../base/errors.ts";
 import { makeProxySafe } from "../base/proxy-safe.ts";
 import { isInstance } from "../base/realms.ts";
 import { VERSION } from "../base/version.ts";
+import { throwIfAborted } from "../platform/abort.ts";
 import { warnInConsole, warnOfDestroyed } from "../platform/console.ts";
 import { isIpfs, parseUrl, resolveUrl } from "../platform/urls.ts";
 import type { Problem } from "../protocol/advice/problems.ts";
@@ -135,7 +136,7 @@ export abstract class Rivulet {
   async #fetchListed(request: PlainGet | undefined): Promise<Response | undefined> {
     if (!request) return undefined;
     const { signal, playback } = request;
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     if (playback?.playlist) this.#stoppedTitles.delete(this.#absolute(playback.playlist));
     if (this.authHeaders) this.#logins.note(request.url, request.init, this.authHeaders);
     // The site's own files do not wait for gateways.

@@ -1,4 +1,6 @@
+import { lastOf } from "../base/compat.ts";
 import type { TrackerEvents } from "../engine/ports.ts";
+import { throwIfAborted } from "../platform/abort.ts";
 import { createIdentity } from "../platform/crypto.ts";
 import { Discovery } from "../platform/tracker/discovery.ts";
 import { minDiscoveryStepMs, signalingTimeoutMs } from "./deadlines.ts";
@@ -70,7 +72,7 @@ export async function startSession(
     storage,
     signalingStorage,
   };
-  signal.throwIfAborted();
+  throwIfAborted(signal);
   const plugins = new PluginHost(context, hooks);
   const [policy, guard] = [provided(hooks, "policy"), provided(hooks, "admission")];
   const sources = new ManifestSources({ options, environment, guard, hasher, ipfs });
@@ -83,7 +85,7 @@ export async function startSession(
   if (retry) {
     // A retry that fails costs neither a signaling connection nor a worker.
     await loading;
-    signal.throwIfAborted();
+    throwIfAborted(signal);
   }
   const placement = placeEngine({ ...parts, transport, hasher });
   let session: Session | undefined;
@@ -104,7 +106,7 @@ export async function startSession(
           minDiscoveryStepMs(options),
           signalingTimeoutMs({ manifestMs, sinceDialledMs: environment.now() - dialledAt }),
         );
-    signal.throwIfAborted();
+    throwIfAborted(signal);
     session = new Session(
       { ...context, policy, sources, createEngine, unreachable, trackerGraceMs },
       plugins,
@@ -125,5 +127,5 @@ export async function startSession(
 
 /** How long the network took for a file that the page had loaded before; 0 when the browser does not say. */
 function networkMs(url: string): number {
-  return globalThis.performance?.getEntriesByName?.(url).at(-1)?.duration ?? 0;
+  return lastOf(globalThis.performance?.getEntriesByName?.(url) ?? [])?.duration ?? 0;
 }

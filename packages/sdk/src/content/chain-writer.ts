@@ -1,4 +1,5 @@
 import { concatBytes, toBase64Url } from "../base/bytes.ts";
+import { lastOf } from "../base/compat.ts";
 import { second } from "../base/time.ts";
 import {
   type ChainField,
@@ -60,7 +61,7 @@ export class ChainWriter {
       };
       this.#lastPiece = -1;
     }
-    this.#lastPiece = Math.max(this.#lastPiece, resources.at(-1)?.firstPiece ?? -1);
+    this.#lastPiece = Math.max(this.#lastPiece, lastOf(resources)?.firstPiece ?? -1);
     const { signer, head } = this.#chain;
     const chain: ChainField = {
       key: signer.key,
@@ -82,7 +83,7 @@ export class ChainWriter {
     const all = concatBytes(entries);
     for (let behind = 0, start = all.length; behind <= entries.length; behind++) {
       tails.set(tailName(chainId(signer.key), head.number - behind), all.subarray(start));
-      start -= entries.at(-1 - behind)?.length ?? 0;
+      start -= entries[entries.length - 1 - behind]?.length ?? 0;
     }
     return tails;
   }

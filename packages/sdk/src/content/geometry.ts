@@ -1,3 +1,4 @@
+import { lastOf } from "../base/compat.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
 import type { Bitfield } from "./bitfield.ts";
 import { HASH_BYTES } from "./limits.ts";
@@ -62,7 +63,7 @@ export class Geometry {
 
   /** The piece length of the newest resource, which is that of most pieces. */
   get pieceBytes(): number {
-    return this.#resources.at(-1)?.pieceBytes ?? 0;
+    return lastOf(this.#resources)?.pieceBytes ?? 0;
   }
 
   /** False for a piece that is not known yet, or was evicted. */

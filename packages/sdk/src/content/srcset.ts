@@ -1,3 +1,4 @@
+import { lastOf } from "../base/compat.ts";
 import type { RouteFile } from "./routes.ts";
 
 /** What a browser chooses an image by. */
@@ -25,7 +26,7 @@ export function choosePaths(files: readonly RouteFile[], viewport: Viewport): st
       .map(([path, size]) => ({ path, density: Number.parseFloat(size) / (size.endsWith("w") ? width : 1) }))
       .sort((a, b) => a.density - b.density);
     return (
-      (candidates.find(({ density }) => density >= viewport.pixelRatio) ?? candidates.at(-1))?.path || []
+      (candidates.find(({ density }) => density >= viewport.pixelRatio) ?? lastOf(candidates))?.path || []
     );
   });
 }

@@ -1,3 +1,4 @@
+import { lastOf } from "../base/compat.ts";
 import { dropOldest } from "../base/drop-oldest.ts";
 import { RivuletError } from "../base/errors.ts";
 import { mediaTypeOf } from "../base/http.ts";
@@ -8,6 +9,7 @@ import { type ByteRange, planResponse, respond, unsatisfiable } from "../client/
 import { HASH_BYTES } from "../content/limits.ts";
 import { formatManifest, type Resource } from "../content/manifest.ts";
 import { matchesPieceHash } from "../content/piece-hash.ts";
+import { throwIfAborted } from "../platform/abort.ts";
 import { webCryptoSha256 } from "../platform/crypto.ts";
 import type { Origin } from "../platform/origin/port.ts";
 import { abortable } from "../platform/timers.ts";
@@ -95,7 +97,7 @@ export class Ipfs implements IpfsAccess {
     const { url, method, headers, integrity } = new Request(input, init);
     // The new Request's own signal may stop following once the Request is collected.
     const signal = init?.signal ?? (isInstance(input, Request) ? input.signal : undefined);
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     if (integrity || (method !== "GET" && method !== "HEAD"))
       throw new RivuletError(
         "bad-option",
@@ -121,7 +123,7 @@ export class Ipfs implements IpfsAccess {
       return new Response(null, { status: 404, statusText: "Not Found" });
     }
     const { cid, node } = found;
-    const mediaType = mediaTypeOf(address.segments.at(-1) ?? "");
+    const mediaType = mediaTypeOf(lastOf(address.segments) ?? "");
     const described = { sizeBytes: node.sizeBytes, mediaType, root: cid.multihash.digest };
     const plan = planResponse(described, headers.get("range"));
     if (!plan) {
@@ -133,7 +135,7 @@ export class Ipfs implements IpfsAccess {
     const body = new ReadableStream<Uint8Array>(
       {
         async pull(controller) {
-          signal?.throwIfAborted();
+          throwIfAborted(signal);
           const { done, value } = first ?? (await step(parts.next()));
           first = undefined;
           if (!done) return controller.enqueue(value);

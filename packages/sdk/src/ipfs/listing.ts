@@ -1,6 +1,7 @@
 import type { CID } from "multiformats/cid";
 import { attempt } from "../base/attempt.ts";
 import { toHex } from "../base/bytes.ts";
+import { lastOf } from "../base/compat.ts";
 import { RivuletError } from "../base/errors.ts";
 import { mediaTypeOf } from "../base/http.ts";
 import { MAX_MANIFEST_BYTES, MAX_PATH_LENGTH, MAX_PIECE_BYTES, MAX_RESOURCES } from "../content/limits.ts";
@@ -51,7 +52,7 @@ export async function manifestOf(address: Address, source: ListingSource): Promi
   if (found.node.type !== "file")
     return { base: `${urlOf(segments)}/`, resources: await walk.resources(found.cid, "") };
   const base = segments.length > 0 ? `${urlOf(segments.slice(0, -1))}/` : urlOf([]);
-  return { base, resources: await walk.resources(found.cid, segments.at(-1) ?? name) };
+  return { base, resources: await walk.resources(found.cid, lastOf(segments) ?? name) };
 }
 
 /** One name for all spellings of a CID. Links of version 0 show that it was converted from that version. */

@@ -1,5 +1,6 @@
 import type { CID } from "multiformats/cid";
 import { concatBytes, fromHex } from "../base/bytes.ts";
+import { lastOf } from "../base/compat.ts";
 import type { Address } from "./address.ts";
 import { findEntry } from "./folders.ts";
 import { cidOf, type FileNode, type FolderNode, type LoadNode } from "./unixfs.ts";
@@ -26,7 +27,7 @@ export async function resolve({ cid, segments }: Address, load: LoadNode): Promi
   const names = segments.map(bytesOf);
   let symlinks = 0;
   for (let name = names.shift(); name; name = names.shift()) {
-    const folder = way.at(-1)?.node;
+    const folder = lastOf(way)?.node;
     if (!folder || folder.type === "file") return undefined;
     if (name.length <= 2 && name.every((byte) => byte === DOT)) {
       if (name.length === 2) way.pop();
@@ -40,7 +41,7 @@ export async function resolve({ cid, segments }: Address, load: LoadNode): Promi
     else if (++symlinks <= MAX_SYMLINKS && isRelative(node.target)) names.unshift(...namesIn(node.target));
     else return undefined;
   }
-  return way.at(-1);
+  return lastOf(way);
 }
 
 /** A name is bytes, which need not be UTF-8. */

@@ -1,3 +1,4 @@
+import { lastOf } from "../base/compat.ts";
 import type { Random } from "../base/random.ts";
 import { limiter, type TokenBucket, tryTake } from "../base/rates.ts";
 import { second } from "../base/time.ts";
@@ -147,7 +148,7 @@ export class OverlayConnections {
         return this.#events.onNeighbours(connection, isFirst);
       }
       default:
-        if (frame.path.at(-1) !== nodeId) return this.disconnect(nodeId, "violation");
+        if (lastOf(frame.path) !== nodeId) return this.disconnect(nodeId, "violation");
         this.send(connection, { type: "taken", handle: 0, request: 0 });
         // Excess is dropped, but is no violation: the neighbour may only be forwarding what others send.
         if (tryTake(connection.allowance, unitsOf(frame), now)) this.#events.onRouted(frame);

@@ -1,3 +1,4 @@
+import { lastOf } from "../base/compat.ts";
 import { shuffle } from "../base/random.ts";
 import { second } from "../base/time.ts";
 import type { Candidate } from "../engine/io.ts";
@@ -96,7 +97,7 @@ export class Lookup {
   /** Keeps the record. False when the note goes no further. */
   onNote({ to, holder, path, request }: Routed<"note">): boolean {
     const { io } = this.#parts;
-    const connection = path.at(-1) ?? io.nodeId;
+    const connection = lastOf(path) ?? io.nodeId;
     const count = this.#records.add(to, { holder, connection }, io.now());
     return request !== COPY && (count <= ENOUGH_HOLDERS || io.random.next() < CROWDED_SHARE);
   }

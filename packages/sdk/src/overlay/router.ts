@@ -1,3 +1,4 @@
+import { lastOf } from "../base/compat.ts";
 import { dropOldest } from "../base/drop-oldest.ts";
 import type { DialId } from "../base/ids.ts";
 import {
@@ -139,7 +140,7 @@ export class Router {
     const towards = (target: NodeId) =>
       this.nearest(target, except, path.length > 0 ? distance(this.#point, pointOf(target)) : undefined);
     // A guest is found only at the last node of its route.
-    const last = route.at(-1);
+    const last = lastOf(route);
     const byRoute = last && towards(last);
     if (byRoute) return { connection: byRoute, route };
     const connection = towards(to);

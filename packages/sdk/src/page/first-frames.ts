@@ -1,3 +1,4 @@
+import { listen } from "../platform/abort.ts";
 import { within } from "../platform/timers.ts";
 
 /** A hidden or paused video presents no further frame. */
@@ -23,7 +24,7 @@ async function firstFrame(media: HTMLMediaElement): Promise<void> {
   );
   while (isStarting(media) && media.readyState < media.HAVE_CURRENT_DATA)
     await new Promise((resolve) => {
-      for (const type of EVENTS) media.addEventListener(type, resolve, { signal: stop.signal });
+      for (const type of EVENTS) listen(media, type, resolve, { until: stop.signal });
     });
   stop.abort();
   await within(PRESENT_MS, presented);

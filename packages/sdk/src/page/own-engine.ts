@@ -3,6 +3,7 @@
 import type { Environment } from "../client/environment.ts";
 import type { RivuletEvents } from "../client/events.ts";
 import type { Rivulet } from "../client/rivulet.ts";
+import { throwIfAborted } from "../platform/abort.ts";
 import type { AwakePage } from "./awake-page.ts";
 import { EngineStarter } from "./engine-loader.ts";
 import type { EngineLoader, QualityScript } from "./loader.ts";
@@ -21,13 +22,13 @@ interface OwnVisit extends VisitState {
 /** Resolves when the engine runs, or has failed to start. So requests wait for it in the visit alone. */
 export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScript): Promise<AwakePage> {
   const { scripts, page } = visit;
-  page.signal.throwIfAborted();
+  throwIfAborted(page.signal);
   const starter = new EngineStarter(visit, { loader: scripts, readerFor }, () => visit.engine);
   page.signal.addEventListener("abort", () => {
     visit.left = Promise.resolve(visit.engine?.destroy()).then(starter.quality?.close);
   });
   const createEngine = await starter.load(scripts.load("core"), {}, visit.environment);
-  page.signal.throwIfAborted();
+  throwIfAborted(page.signal);
   const engine = createEngine();
   visit.engine = engine;
 

@@ -5,9 +5,7 @@
 export function ownTag(): HTMLScriptElement | undefined {
   const { currentScript } = document;
   if (currentScript instanceof HTMLScriptElement) return currentScript;
-  const find = (selector: string) =>
-    document.querySelector<HTMLScriptElement>(`script:is([src],[type=module])${selector}`);
-  return (
-    find(":is([data-signal],[data-manifest],[data-engine*=rivulet])") ?? find('[src*="rivulet"]') ?? undefined
-  );
+  const scripts = [...document.querySelectorAll<HTMLScriptElement>("script[src],script[type=module]")];
+  const find = (selector: string) => scripts.find((script) => script.matches(selector));
+  return find("[data-signal],[data-manifest],[data-engine*=rivulet]") ?? find("[src*=rivulet]");
 }

@@ -1,3 +1,4 @@
+import { hasOwn } from "../base/compat.ts";
 import { RivuletError } from "../base/errors.ts";
 import { nearestName } from "../base/names.ts";
 import type { GivenOptions } from "../client/options.ts";
@@ -68,7 +69,7 @@ const OPTION_READERS: Readonly<Record<string, Reader>> = {
 export function readScriptTag(dataset: DOMStringMap, warn: Warn = warnInConsole): GivenOptions {
   const options: Record<string, unknown> = {};
   for (const [name, text = ""] of Object.entries(dataset)) {
-    const read = Object.hasOwn(OPTION_READERS, name) && OPTION_READERS[name];
+    const read = hasOwn(OPTION_READERS, name) && OPTION_READERS[name];
     if (read) {
       const value = read(text.trim(), warn);
       if (value !== undefined) options[name === "ice" ? "iceServers" : name] = value;

@@ -14,6 +14,7 @@ import type { Line, RivuletRequestInit, SegmentDetails } from "../client/segment
 import { fetchAndCopy } from "../client/segments/segment-copy.ts";
 import { afterSetup } from "../client/setup-wait.ts";
 import type { RivuletStats } from "../client/stats/statistics.ts";
+import { abortWith, throwIfAborted } from "../platform/abort.ts";
 import { warnInConsole, warnOfDestroyed } from "../platform/console.ts";
 import { marked } from "../platform/origin/mark.ts";
 import { abortable } from "../platform/timers.ts";
@@ -122,7 +123,7 @@ export class SharedRivulet {
     if (playback && this.#destroyed.signal.aborted) warnOfDestroyed();
     this.#stoppedTitles.delete(playback?.playlist ?? "");
     if (!environment.hasConsent || this.#hasEnded || !/^get$/i.test(method)) return send();
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     const isSegment = init && playback && !playback.bytes && !request && url.startsWith("http");
     const isStarting = !this.#running;
     const mayWait = await abortable(environment.waitFor(url, isSegment ? init : {}), signal ?? undefined);
@@ -268,7 +269,7 @@ export class SharedRivulet {
 
   /** Ends this instance; the other tabs continue. Its `fetch` is the page's own from now on. */
   async destroy(): Promise<void> {
-    this.#destroyed.abort(new RivuletError("destroyed", "Rivulet was destroyed."));
+    abortWith(this.#destroyed, new RivuletError("destroyed", "Rivulet was destroyed."));
     this.#environment.close();
     await this.#joined?.left;
     this.#emitter.clear();

@@ -18,6 +18,7 @@ import type { Account } from "../client/stats/account.ts";
 import type { WaitingPresence } from "../client/waiting-plugin.ts";
 import type { FileHashes } from "../content/manifest.ts";
 import { withoutPlayerParameters } from "../content/stream-urls.ts";
+import { throwIfAborted } from "../platform/abort.ts";
 import { sha256 } from "../platform/crypto.ts";
 import { marked } from "../platform/origin/mark.ts";
 import { SEGMENT } from "../platform/store/indexeddb-records.ts";
@@ -54,7 +55,7 @@ export function serveStored(visit: StoredVisit): void {
   const reader = new StoredReader(visit);
   visit.stored = async (url, init) => {
     const response = await reader.fetch(url, init).catch(() => undefined);
-    init.signal?.throwIfAborted();
+    throwIfAborted(init.signal);
     return response;
   };
 }

@@ -43,6 +43,11 @@ export function randomBytes(length: number): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(length));
 }
 
+/** 128 random bits, in hex. */
+export function randomId(): string {
+  return toHex(randomBytes(16));
+}
+
 export interface Identity {
   /** The first bytes of the secret's SHA-256, so that only the owner of the secret can claim this id. */
   readonly peer: PeerId;

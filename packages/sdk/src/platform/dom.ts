@@ -28,3 +28,9 @@ function filled<Made extends Element>(element: Made, attributes: Attributes, chi
 export function setText(element: Element, text: string): void {
   if (element.textContent !== text) element.textContent = text;
 }
+
+/** `parent.replaceChildren`, which Chromium 85 lacks. */
+export function setChildren(parent: Element | ShadowRoot, ...children: Children): void {
+  parent.textContent = "";
+  parent.append(...children);
+}

@@ -1,3 +1,5 @@
+import { lastOf } from "../base/compat.ts";
+
 /** A run of consecutive pieces: `count` of them, starting at `first`. */
 export interface PieceRun {
   readonly first: number;
@@ -12,7 +14,7 @@ export function inRun({ first, count }: PieceRun, piece: number): boolean {
 export function mergedRuns(runs: readonly PieceRun[]): PieceRun[] {
   const merged: { first: number; count: number }[] = [];
   for (const { first, count } of [...runs].sort((a, b) => a.first - b.first)) {
-    const last = merged.at(-1);
+    const last = lastOf(merged);
     if (last && first <= last.first + last.count)
       last.count = Math.max(last.count, first + count - last.first);
     else if (count > 0) merged.push({ first, count });

@@ -1,5 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
+import { abortReason, abortWith } from "../platform/abort.ts";
 import { checkNames, checkRules, type OptionRule } from "../platform/option-rules.ts";
 import { utf8 } from "../platform/secure/keys.ts";
 import { abortable } from "../platform/timers.ts";
@@ -98,7 +99,7 @@ export class Messages {
       const { signal } = controller;
       const late = `"${name}" got no response within ${timeoutMs} ms. Retry, or raise \`timeoutMs\`.`;
       const stopTimer = this.#startTimer(
-        () => controller.abort(new RivuletError("request-timeout", late)),
+        () => abortWith(controller, new RivuletError("request-timeout", late)),
         timeoutMs,
       );
       const response = new Promise((resolve, reject) => {
@@ -133,7 +134,8 @@ export class Messages {
     if (task?.to !== from || !task.onResponse) return;
     if (kind === RESPONSE) task.onResponse(value);
     else
-      task.controller.abort(
+      abortWith(
+        task.controller,
         new RivuletError(
           "request-failed",
           `"${name}" failed at the other member: ${typeof value === "string" ? value : ""}`,
@@ -151,7 +153,7 @@ export class Messages {
   left(id: MemberId): void {
     // Other tasks learn it from their parts, which may all have arrived.
     for (const { to, onResponse, controller } of this.#tasks.values())
-      if (to === id && onResponse) controller.abort(memberLeft(id));
+      if (to === id && onResponse) abortWith(controller, memberLeft(id));
   }
 
   /** Settles with the messages and responses that are being sent now. */
@@ -161,7 +163,7 @@ export class Messages {
 
   close(): void {
     this.#isClosed = true;
-    for (const { controller } of this.#tasks.values()) controller.abort(roomLeft());
+    for (const { controller } of this.#tasks.values()) abortWith(controller, roomLeft());
     this.#topics.close();
     this.inbox.expire(Number.POSITIVE_INFINITY);
   }
@@ -191,7 +193,7 @@ export class Messages {
     // Node.js warns of more than ten listeners on one signal.
     const controllers = recipients.map(() => new AbortController());
     const abort = () => {
-      for (const controller of controllers) controller.abort(signal?.reason);
+      for (const controller of controllers) abortWith(controller, abortReason(signal));
     };
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
@@ -227,12 +229,13 @@ export class Messages {
     { to, signal }: Delivery,
     work: (task: Task, id: number) => Promise<Result>,
   ): Promise<Result> {
-    const aborted = () => new RivuletError("aborted", "The message was aborted.", { cause: signal?.reason });
+    const aborted = () =>
+      new RivuletError("aborted", "The message was aborted.", { cause: abortReason(signal) });
     if (this.#isClosed) throw roomLeft();
     if (signal?.aborted) throw aborted();
     const id = ++this.#lastTask;
     const task: Task = { to, controller: new AbortController() };
-    const abort = () => task.controller.abort(aborted());
+    const abort = () => abortWith(task.controller, aborted());
     signal?.addEventListener("abort", abort);
     this.#tasks.set(id, task);
     try {

@@ -1,4 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
+import { listen } from "../platform/abort.ts";
 import { browserPlatform } from "../platform/peer-platform.ts";
 import { webCrypto } from "../platform/secure/keys.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
@@ -17,8 +18,8 @@ export function pagePlatform(): RoomPlatform {
   return {
     ...browserPlatform(),
     watch({ onEnd, onWake }) {
-      globalThis.addEventListener?.("pagehide", onEnd, { signal });
-      globalThis.addEventListener?.("visibilitychange", () => document.hidden || onWake(), { signal });
+      listen(globalThis, "pagehide", onEnd, { until: signal });
+      listen(globalThis, "visibilitychange", () => document.hidden || onWake(), { until: signal });
     },
     close: () => watching.abort(),
   };

@@ -1,5 +1,6 @@
 import { concatBytes, KIB, MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
+import { abortReason } from "../platform/abort.ts";
 import { reportListenerError } from "../platform/console.ts";
 import { abortable } from "../platform/timers.ts";
 import type { MemberId, MessageProgress } from "./api.ts";
@@ -103,7 +104,7 @@ export class Outbox {
         // A part that does not fit makes the receivers drop those before it.
         const end = { ...part, offset: total, body: NOTHING };
         if (part.offset >= PART_BYTES) this.#sink.send(end, to).catch(() => undefined);
-        throw signal.reason;
+        throw abortReason(signal);
       }
       const { offset, body } = part;
       const sent: Promise<void> = this.#sink.send(part, to).finally(() => {

@@ -1,5 +1,6 @@
 import { second } from "../base/time.ts";
 import type { PageLinks, Wish } from "../client/next-page/wishes.ts";
+import { listen } from "../platform/abort.ts";
 
 type Link = HTMLAnchorElement | HTMLLinkElement;
 
@@ -71,14 +72,14 @@ export function watchLinks(
   });
   const changes = new MutationObserver(schedule);
   const start = () => {
-    const options = { capture: true, passive: true, signal };
+    const options = { capture: true, passive: true, until: signal };
     changes.observe(document, { subtree: true, childList: true, attributeFilter: ["href"] });
-    for (const name of ["pointerover", "focusin"]) document.addEventListener(name, onPointed, options);
-    for (const name of LOADING_EVENTS) document.addEventListener(name, schedule, options);
+    for (const name of ["pointerover", "focusin"]) listen(document, name, onPointed, options);
+    for (const name of LOADING_EVENTS) listen(document, name, schedule, options);
     schedule();
   };
   if (document.readyState === "complete") start();
-  else addEventListener("load", start, { once: true, signal });
+  else listen(globalThis, "load", start, { once: true, until: signal });
   signal.addEventListener("abort", () => {
     viewport.disconnect();
     changes.disconnect();

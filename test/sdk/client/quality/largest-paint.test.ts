@@ -16,6 +16,7 @@ function open(t: TestContext, { paints, hidden = [], activationStart = 0, docume
   Object.assign(globalThis, {
     document,
     addEventListener: (type: string, listener: () => void) => listeners.set(type, listener),
+    removeEventListener: (type: string) => listeners.delete(type),
     requestAnimationFrame: (callback: () => void) => callback(),
     PerformanceObserver: class {
       static supportedEntryTypes: string[] = ["largest-contentful-paint"];

@@ -16,7 +16,11 @@ test("a page that only uploads is sharing, and one with a single lucky segment i
 test("a short video is no page's main video once the adapter has run, although it began to play before that", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const teaser = { currentSrc: "https://cdn.example/a.mp4", videoWidth: 64, duration: 30, controls: true };
-  Object.assign(globalThis, { addEventListener() {}, document: { querySelectorAll: () => [teaser] } });
+  Object.assign(globalThis, {
+    addEventListener() {},
+    removeEventListener() {},
+    document: { querySelectorAll: () => [teaser] },
+  });
   const load = t.mock.fn(async () => ({ advise: async () => [] }));
   const stopping = new AbortController();
   t.after(() => stopping.abort());

@@ -1,4 +1,5 @@
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
+import { abortReason } from "../../platform/abort.ts";
 import type { ByteRange } from "../responses/response.ts";
 
 /** A part of a body that one source brings, such as a Response or a `RemoteResponse`. */
@@ -51,7 +52,7 @@ export function resumableBody(parts: {
       start(controller) {
         onAbort = () => {
           end();
-          controller.error(signal?.reason);
+          controller.error(abortReason(signal));
         };
         if (signal?.aborted) onAbort();
         else signal?.addEventListener("abort", onAbort);

@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 
 /** `busy`: the CPU has little headroom left. `overloaded`: playback suffers from that. */
@@ -81,7 +82,7 @@ export class StrainMeter {
   }
 
   get #droppedShare(): number {
-    const [first, last] = [this.#window[0], this.#window.at(-1)];
+    const [first, last] = [this.#window[0], lastOf(this.#window)];
     if (!first || !last || last.frames <= first.frames) return 0;
     return (last.droppedFrames - first.droppedFrames) / (last.frames - first.frames);
   }

@@ -1,4 +1,5 @@
 import { attempt } from "../../base/attempt.ts";
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 import type { PageQuality } from "../quality/page-quality.ts";
 import { type MeasuredPage, QUALITY } from "../quality/waiting-players.ts";
@@ -70,7 +71,7 @@ function sampleVideo(
   for (const type of types) video.addEventListener(type, note);
   let isOnScreen = false;
   const observer = new IntersectionObserver((entries) => {
-    isOnScreen = Boolean(entries.at(-1)?.isIntersecting);
+    isOnScreen = Boolean(lastOf(entries)?.isIntersecting);
   });
   observer.observe(video);
 

@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import type { ManifestIndex, ManifestVersion } from "./manifest-index.ts";
 import type { UrlRules } from "./url-map.ts";
 
@@ -36,7 +37,7 @@ export interface ListedFiles {
  */
 export function listedFiles(manifests: readonly ManifestIndex[]): ListedFiles {
   const lasting = manifests.filter(({ geometry }) => !geometry.live);
-  const first = lasting.find(({ parts }) => parts.length > 0) ?? lasting.at(-1);
+  const first = lasting.find(({ parts }) => parts.length > 0) ?? lastOf(lasting);
   if (!first) return { content: "", entries: [] };
   // Of two entries for one URL the later one counts.
   const entries = [...lasting].reverse().flatMap((manifest) =>

@@ -1,3 +1,5 @@
+import { listen } from "../../platform/abort.ts";
+
 const TYPE = "largest-contentful-paint";
 
 /**
@@ -32,7 +34,7 @@ export function watchLargestPaint(onFinal: (lcpMs: number) => void): () => void 
     if (largest) onFinal(Math.max(0, largest.startTime - shownMs));
   };
   for (const type of ["keydown", "click"])
-    addEventListener(type, ({ isTrusted }) => isTrusted && end(), { capture: true, signal: ended.signal });
+    listen(globalThis, type, ({ isTrusted }) => isTrusted && end(), { capture: true, until: ended.signal });
   // A page from the back/forward cache is painted whole in its first frame.
   addEventListener("pageshow", ({ persisted, timeStamp }) => {
     if (!persisted || document.hidden) return;

@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { lastOf } from "../../base/compat.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
@@ -63,10 +64,10 @@ export class Adoption {
     const pieces = this.#piecesIn(resource, offset, offset + bytes.byteLength);
     const batch = Math.ceil(BATCH_BYTES / geometry.resource(resource).pieceBytes);
     // Immediately, because a player's next request continues in this piece.
-    const last = assemble(pieces.at(-1));
+    const last = assemble(lastOf(pieces));
     if (!(await manifest.hasValidHashes(resource))) return 0;
     const adopt = async (piece: number) => {
-      const whole = piece === pieces.at(-1) ? last : assemble(piece);
+      const whole = piece === lastOf(pieces) ? last : assemble(piece);
       const length = whole?.byteLength ?? 0;
       return whole && (await engine.adopt(piece, whole)) ? length : 0;
     };

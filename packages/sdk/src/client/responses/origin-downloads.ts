@@ -1,4 +1,5 @@
 import { KIB } from "../../base/bytes.ts";
+import { lastOf } from "../../base/compat.ts";
 import { RivuletError, staleManifest } from "../../base/errors.ts";
 import { isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
@@ -68,7 +69,7 @@ export class OriginDownloads {
     const requests = this.#parts.requests
       .of(effect.resource)
       .filter(({ plan: { range } }) => range.start < end && range.end > start);
-    const request = requests.find(({ needsOrigin }) => needsOrigin) ?? requests.at(-1);
+    const request = requests.find(({ needsOrigin }) => needsOrigin) ?? lastOf(requests);
     if (request?.needsOrigin && request.avoidsRounding) {
       // This effect may arrive while the request is still being constructed.
       queueMicrotask(() => {

@@ -1,5 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
+import { abortReason } from "../../platform/abort.ts";
 import { deferred } from "../../platform/timers.ts";
 import { isSegment, type PlainGet } from "../http.ts";
 import type { Delivered } from "../stats/manifest-statistics.ts";
@@ -199,7 +200,7 @@ export class PageRequest {
     const { signal } = this.request;
     if (!signal?.aborted && !(error instanceof RivuletError && error.code === "destroyed")) return;
     this.#close();
-    throw signal?.aborted ? signal.reason : error;
+    throw signal?.aborted ? abortReason(signal) : error;
   }
 
   #takesOrigin(): boolean {
@@ -216,7 +217,7 @@ export class PageRequest {
     const status = failure?.response.status ?? 206;
     // These depend on the range, which may have differed from the page's.
     if (!failure || status === 206 || status === 416) return void this.#close();
-    signal?.addEventListener("abort", () => this.#close(signal.reason), { once: true });
+    signal?.addEventListener("abort", () => this.#close(abortReason(signal)), { once: true });
     return failure.response;
   }
 
@@ -224,7 +225,7 @@ export class PageRequest {
     const { signal } = this.request;
     const verified = this.#stream.body.getReader();
     let rest: AsyncGenerator<Uint8Array> | undefined;
-    const onAbort = () => this.#close(signal?.reason);
+    const onAbort = () => this.#close(abortReason(signal));
     signal?.addEventListener("abort", onAbort, { once: true });
     const end = () => {
       signal?.removeEventListener("abort", onAbort);

@@ -2,6 +2,7 @@ import { MIB, toBase64Url } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Resource } from "../../content/manifest.ts";
 import type { Input, PageWant, WantId } from "../../engine/io.ts";
+import { abortReason } from "../../platform/abort.ts";
 import type { Delivery } from "../../runtime/engine-runner.ts";
 import type { VerifiedPieces } from "../../runtime/verified-pieces.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
@@ -149,7 +150,7 @@ export class WantStream {
       { pull: (controller) => this.#pull(controller), cancel: () => this.#end() },
       { highWaterMark: 0 },
     );
-    if (parts.signal?.aborted) this.fail(parts.signal.reason);
+    if (parts.signal?.aborted) this.fail(abortReason(parts.signal));
     else {
       parts.signal?.addEventListener("abort", this.#onAbort);
       this.#request();
@@ -157,7 +158,7 @@ export class WantStream {
     }
   }
 
-  readonly #onAbort = (): void => this.fail(this.#parts.signal?.reason);
+  readonly #onAbort = (): void => this.fail(abortReason(this.#parts.signal));
 
   /** The engine has these bytes for the page. */
   deliver(ready: ReadyRange): void {

@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 import { isPageEnding } from "../../platform/page-lifecycle.ts";
 import { FALLBACK_REASONS, type FallbackReason } from "../../protocol/signaling/report.ts";
@@ -66,7 +67,7 @@ export class OriginLedger {
 
   /** Resolves when all bytes so far are counted. */
   counted(): Promise<void> {
-    const last = this.#undecided.at(-1);
+    const last = lastOf(this.#undecided);
     return new Promise((resolve) => (last ? this.addReported(0, last.cause, resolve) : resolve()));
   }
 

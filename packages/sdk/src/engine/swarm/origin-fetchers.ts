@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
 import type { ContentId, PeerId } from "../../base/ids.ts";
 import { identityOf, scramble } from "../../base/rendezvous.ts";
@@ -186,7 +187,7 @@ export class OriginFetchers {
   }
 
   #lowest(of: (member: Member) => boolean): Member | undefined {
-    return [...this.#members.values()].filter(of).sort(byRank).at(-1);
+    return lastOf([...this.#members.values()].filter(of).sort(byRank));
   }
 
   #expire(now: number): void {

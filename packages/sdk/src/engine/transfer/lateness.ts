@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 import type { OriginSpeed, WantId } from "../io.ts";
 import type { ActiveWant } from "./deadlines.ts";
@@ -85,7 +86,7 @@ export class Lateness {
     this.#updatedAt = now;
     this.#missingBytes = new Map(all.map(([{ want }, missingBytes]) => [want.want, missingBytes]));
 
-    if (now >= (this.#earlier.at(-1)?.at ?? this.#since) + TREND_MS)
+    if (now >= (lastOf(this.#earlier)?.at ?? this.#since) + TREND_MS)
       this.#earlier = [...this.#earlier, { at: now, behindBytes: this.#behindBytes }].slice(-2);
 
     const state = this.#state;

@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import type { PlanContext, TransferState } from "./piece-sources.ts";
 
 /* Which pieces of a live segment the origin sends when peers are late. */
@@ -50,8 +51,8 @@ export function fallbackPieces(candidates: readonly Candidate[]): number[] {
 function runsOf(candidates: readonly Candidate[]): Candidate[][] {
   const runs: Candidate[][] = [];
   for (const one of [...candidates].sort((a, b) => a.piece - b.piece)) {
-    const run = runs.at(-1);
-    if (run?.at(-1)?.piece === one.piece - 1) run.push(one);
+    const run = lastOf(runs);
+    if (run && lastOf(run)?.piece === one.piece - 1) run.push(one);
     else runs.push([one]);
   }
   return runs;

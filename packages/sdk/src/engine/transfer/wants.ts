@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import { SPARE_ONLY } from "../../protocol/frames/interested.ts";
@@ -106,7 +107,7 @@ export class Wants {
 
   /** The want that was added last. */
   get newest(): ActiveWant | undefined {
-    return [...this.#wants.values()].at(-1);
+    return lastOf([...this.#wants.values()]);
   }
 
   /** The first piece of all wanted resources; `Infinity` without any. */

@@ -5,6 +5,7 @@ import { servedResources } from "../../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { pageNotes, playsExcluded } from "../../client/page-notes.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
+import { listen } from "../../platform/abort.ts";
 import { observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
@@ -94,9 +95,9 @@ export class Symptoms {
     signal.addEventListener("abort", stop);
     const stopWatching = watchLargeLoads(() => this.lookSoon());
     signal.addEventListener("abort", stopWatching);
-    addEventListener("playing", ({ target }) => this.played(target as HTMLVideoElement), {
+    listen(globalThis, "playing", ({ target }) => this.played(target as HTMLVideoElement), {
       capture: true,
-      signal,
+      until: signal,
     });
     for (const video of document.querySelectorAll("video")) this.played(video);
   }

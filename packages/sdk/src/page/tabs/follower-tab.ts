@@ -10,6 +10,7 @@ import type { SearchOptions } from "../../client/options.ts";
 import { isEmptyQuality, type QualityStats } from "../../client/quality/quality-stats.ts";
 import { respond } from "../../client/responses/response.ts";
 import type { Playback, RivuletRequestInit, SegmentDetails } from "../../client/segments/playback.ts";
+import { randomId } from "../../platform/crypto.ts";
 import type { Load } from "../../platform/loads.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { PendingCalls } from "../../platform/pending-calls.ts";
@@ -262,7 +263,7 @@ export class FollowerTab implements Tab {
   }
 
   #connect(): void {
-    this.#id = crypto.randomUUID();
+    this.#id = randomId();
     this.#ownChannel = new BroadcastChannel(`${this.#parts.channel.name}/${this.#id}`);
     this.#ownChannel.onmessage = ({ data }: MessageEvent<LeaderMessage>) => this.#receive(data);
     this.#sayHello();

@@ -5,6 +5,7 @@ import type { PageLinks } from "../../client/next-page/wishes.ts";
 import type { GivenOptions, SearchOptions } from "../../client/options.ts";
 import { handOver, isForHandOver, ownRequest } from "../../client/segments/hand-over.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import { abortReason } from "../../platform/abort.ts";
 import { within } from "../../platform/timers.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { AwakePage, PageFetch, PageParts } from "../awake-page.ts";
@@ -64,7 +65,7 @@ export class JoinedPage implements AwakePage {
     }, signal);
     watchPageAway(role.leave.bind(role), () => this.#error ?? role.join(), signal);
     signal.addEventListener("abort", () => {
-      settle(signal.reason);
+      settle(abortReason(signal));
       this.left = role.leave().then(environment.quality?.close);
     });
     role.join();
@@ -100,7 +101,7 @@ export class JoinedPage implements AwakePage {
     this.onAddManifest?.();
     this.#manifests.add(url);
     const tab = await this.role.running();
-    if (!tab) throw this.#error ?? this.role.tab?.error ?? this.#page.signal.reason;
+    if (!tab) throw this.#error ?? this.role.tab?.error ?? abortReason(this.#page.signal);
     await tab.callManifests("addManifest", url).catch((error: unknown) => {
       this.#manifests.delete(url);
       throw error;

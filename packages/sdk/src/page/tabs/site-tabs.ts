@@ -1,4 +1,5 @@
 import type { GivenOptions } from "../../client/options.ts";
+import { listen } from "../../platform/abort.ts";
 import { pageUrl, parseUrl } from "../../platform/urls.ts";
 
 /** The name of the leader's lock, and of the channel of the tabs that share its engine. */
@@ -17,6 +18,6 @@ export function watchPageAway(onAway: () => void, onBack: () => void, signal: Ab
       isAway = leaves;
       (leaves ? onAway : onBack)();
     };
-    globalThis.addEventListener?.(type, listener, { signal, capture: !type.startsWith("page") });
+    listen(globalThis, type, listener, { until: signal, capture: !type.startsWith("page") });
   }
 }

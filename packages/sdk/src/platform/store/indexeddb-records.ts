@@ -1,4 +1,5 @@
 import { promisifyRequest } from "idb-keyval";
+import { lastOf } from "../../base/compat.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Connection } from "./connection.ts";
 
@@ -173,7 +174,7 @@ export class PieceIndex {
     this.#entries.clear();
     this.bytes = this.oversizedBytes = 0;
     for (const [hash, entry] of merged.sort(([, a], [, b]) => a.usedAt - b.usedAt)) this.#set(hash, entry);
-    this.#lastUse = Math.max(this.#lastUse, merged.at(-1)?.[1].usedAt ?? 0);
+    this.#lastUse = Math.max(this.#lastUse, lastOf(merged)?.[1].usedAt ?? 0);
   }
 
   /** Removes the least recently used pieces until this many bytes are free, and returns their hashes. */

@@ -1,4 +1,5 @@
 import { sequence } from "../../base/concurrency.ts";
+import { throwIfAborted } from "../abort.ts";
 import { RecordStore } from "./record-store.ts";
 
 /** Adds records to the database of `IndexedDbStore`, within the same quota, for a page that has no engine and reads nothing. */
@@ -20,9 +21,9 @@ export class RecordWriter {
   put(key: string, bytes: Uint8Array, title?: string): Promise<void> {
     const records = this.#records;
     return this.#serially(async () => {
-      this.#signal.throwIfAborted();
+      throwIfAborted(this.#signal);
       await records.recount();
-      this.#signal.throwIfAborted();
+      throwIfAborted(this.#signal);
       records.spared.played(key, title);
       const isStored = records.index.get(key);
       if (isStored) records.index.use(key, bytes.byteLength);

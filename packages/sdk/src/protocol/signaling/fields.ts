@@ -1,3 +1,4 @@
+import { hasOwn } from "../../base/compat.ts";
 import { RivuletError } from "../../base/errors.ts";
 
 type JsonRecord = Readonly<Record<string, unknown>>;
@@ -32,7 +33,7 @@ export class Fields {
   }
 
   has(name: string): boolean {
-    return Object.hasOwn(this.#record, name);
+    return hasOwn(this.#record, name);
   }
 
   raw(name: string): unknown {

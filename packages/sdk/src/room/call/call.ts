@@ -2,6 +2,7 @@ import { Emitter } from "../../base/emitter.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { isInstance } from "../../base/realms.ts";
 import { second } from "../../base/time.ts";
+import { listen } from "../../platform/abort.ts";
 import { reportListenerError, warnInConsole } from "../../platform/console.ts";
 import type { MemberId, Room, Topic } from "../api.ts";
 import type { Call, CallEvents, ReceivedStream, SentStream, StreamOptions } from "./api.ts";
@@ -90,8 +91,8 @@ class RoomCall implements Call {
     ];
     const { signal } = this.#left;
     for (const each of undo) signal.addEventListener("abort", each);
-    addEventListener("online", () => this.#wake(true), { signal });
-    document.addEventListener("visibilitychange", () => document.hidden || this.#wake(false), { signal });
+    listen(globalThis, "online", () => this.#wake(true), { until: signal });
+    listen(document, "visibilitychange", () => document.hidden || this.#wake(false), { until: signal });
   }
 
   send(stream: MediaStream, options: StreamOptions = {}): SentStream {
@@ -329,7 +330,7 @@ class RoomCall implements Call {
       return this.#events.emit("playback-blocked", { resume: this.#resume });
     // Clicks do not leave a frame or a window.
     for (const view of [window, ownerDocument.defaultView])
-      view?.addEventListener("click", this.#resume, { once: true, capture: true, signal: this.#left.signal });
+      listen(view, "click", this.#resume, { once: true, capture: true, until: this.#left.signal });
   }
 
   #report(problem: CallEvents["problem"]): void {

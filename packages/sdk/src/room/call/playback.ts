@@ -1,4 +1,6 @@
+import { lastOf } from "../../base/compat.ts";
 import { isInstance } from "../../base/realms.ts";
+import { listen } from "../../platform/abort.ts";
 import { FULL_HEIGHT } from "./signals.ts";
 import { type Incoming, Outgoing } from "./streams.ts";
 
@@ -80,7 +82,7 @@ export class Playback {
     const observers = [
       new view.ResizeObserver(measure),
       new view.IntersectionObserver((entries) => {
-        this.#isInView = entries.at(-1)?.isIntersecting ?? false;
+        this.#isInView = lastOf(entries)?.isIntersecting ?? false;
         measure();
       }),
     ];
@@ -88,8 +90,8 @@ export class Playback {
       observer.observe(element);
       signal.addEventListener("abort", () => observer.disconnect());
     }
-    document.addEventListener("visibilitychange", measure, { signal });
-    for (const name of ELEMENT_EVENTS) element.addEventListener(name, measure, { signal });
+    listen(document, "visibilitychange", measure, { until: signal });
+    for (const name of ELEMENT_EVENTS) listen(element, name, measure, { until: signal });
     // The move may have paused it.
     this.#start();
   }

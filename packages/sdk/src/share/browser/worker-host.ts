@@ -1,3 +1,4 @@
+import { hasOwn } from "../../base/compat.ts";
 import { asRivuletError, RivuletError, toPlain } from "../../base/errors.ts";
 import { FileStream } from "../format/file-stream.ts";
 import { blobCrcs } from "./crc32.ts";
@@ -51,7 +52,7 @@ export class ShareWorkerHost {
     const { id } = message;
     if (message.ask === "cancel") return this.#hashing.get(id)?.abort();
     try {
-      if (!Object.hasOwn(this.#handlers, message.ask)) throw unknownCall(message.ask);
+      if (!hasOwn(this.#handlers, message.ask)) throw unknownCall(message.ask);
       const answer = await this.#handlers[message.ask](message.question as never, id);
       this.#send({ id, answer }, buffersOf(answer));
     } catch (cause) {

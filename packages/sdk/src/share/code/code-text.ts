@@ -1,4 +1,5 @@
 import { attempt } from "../../base/attempt.ts";
+import { lastOf } from "../../base/compat.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { nearestName } from "../../base/names.ts";
 import { MAX_CODE_NUMBER } from "../../protocol/signaling/limits.ts";
@@ -74,7 +75,7 @@ function phrasesIn(text: string): Code[] {
   const phrases: { number: number; words: string[] }[] = [];
   for (const part of partsOf(text)) {
     if (/^\d/.test(part)) phrases.push({ number: Number(part.replace(/\D/g, "")), words: [] });
-    else phrases.at(-1)?.words.push(part);
+    else lastOf(phrases)?.words.push(part);
   }
   return phrases.filter(({ number }) => number >= 1 && number <= MAX_CODE_NUMBER);
 }

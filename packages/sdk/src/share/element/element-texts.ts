@@ -1,3 +1,4 @@
+import { reportListenerError } from "../../platform/console.ts";
 import { badOption } from "../../platform/option-rules.ts";
 import type { ShareElement } from "./api.ts";
 import { checkTexts, type Translate, translator } from "./texts.ts";
@@ -31,7 +32,7 @@ export class ElementTexts {
       );
     } catch (error) {
       // A mistake in the texts is the owner's, and must not keep visitors from their files.
-      reportError(error);
+      reportListenerError(error);
       this.#translate = translator();
     }
     return true;

@@ -1,5 +1,5 @@
 import { attempt } from "../../base/attempt.ts";
-import { html } from "../../platform/dom.ts";
+import { html, setChildren } from "../../platform/dom.ts";
 import { badOption } from "../../platform/option-rules.ts";
 import type { Shareable } from "../browser/api.ts";
 import { withoutToken, withToken } from "../transfer/link-url.ts";
@@ -198,7 +198,7 @@ function elementClass(sharing: Sharing): CustomElementConstructor {
       this.#server = serverOf(this);
       const error = browserTrouble();
       if (error) {
-        this.#root.replaceChildren(troubleCard(troubleOf(text, error)));
+        setChildren(this.#root, troubleCard(troubleOf(text, error)));
         if (link !== "") this.#events.opened(link);
         this.#events.error(error);
         return this.#events.ended("failed");

@@ -1,4 +1,5 @@
 import { attempt } from "../../base/attempt.ts";
+import { hasOwn } from "../../base/compat.ts";
 import { nearestName } from "../../base/names.ts";
 import { badOption } from "../../platform/option-rules.ts";
 import { isolated } from "./bidi.ts";
@@ -21,7 +22,7 @@ export function translator(replaced: ShareTexts = {}, language = "en"): Translat
     const { plurals, numbers } = replaced[key] === undefined ? english : own;
     const form = typeof text === "string" ? text : (text[plurals.select(Number(values.count))] ?? text.other);
     return form.replace(/\{(\w+)\}/g, (placeholder, name: string) => {
-      const value = Object.hasOwn(values, name) ? values[name] : undefined;
+      const value = hasOwn(values, name) ? values[name] : undefined;
       if (value === undefined) return placeholder;
       return typeof value === "number" ? numbers.format(value) : isolated(value, form);
     });
@@ -33,7 +34,7 @@ function localeOf(language: string): { plurals: Intl.PluralRules; numbers: Intl.
 }
 
 export function isTextKey(key: string): key is TextKey {
-  return Object.hasOwn(DEFAULT_TEXTS, key);
+  return hasOwn(DEFAULT_TEXTS, key);
 }
 
 /** @throws RivuletError `bad-option` for an unknown key, or a value that is no text. */

@@ -1,4 +1,5 @@
 import { fromBase64Url, toBase64Url } from "../../base/bytes.ts";
+import { lastOf } from "../../base/compat.ts";
 import { RivuletError } from "../../base/errors.ts";
 
 /** The fragment of a share URL, which browsers do not send to any server. */
@@ -61,7 +62,7 @@ export function readShareLink(text: string): ShareLink {
   const at = tails.findIndex((tail) => tokenIn(tail) !== undefined);
   const token =
     tails.length === 0 ? (tokenIn(head) ?? TOKEN_AMONG_WORDS.exec(head)?.[1]) : tokenIn(tails[at] ?? "");
-  if (token === undefined) throw incomplete(tails.at(-1) ?? head);
+  if (token === undefined) throw incomplete(lastOf(tails) ?? head);
   const { needsPassword } = readShareToken(token);
   return { token, needsPassword, page: pageIn([head, ...tails][at] ?? "") };
 }

@@ -2,6 +2,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { asRivuletError, RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
+import { abortWith } from "../../platform/abort.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { createSigner, keyFingerprint, type Signer } from "../../platform/secure/keys.ts";
 import { within } from "../../platform/timers.ts";
@@ -102,7 +103,7 @@ export async function sendShare({
   done.catch(() => undefined);
 
   const stop = async (): Promise<void> => {
-    stopping.abort(new RivuletError("aborted", "The share was stopped."));
+    abortWith(stopping, new RivuletError("aborted", "The share was stopped."));
     status.stop();
     exchange.stop();
     swarm.close();

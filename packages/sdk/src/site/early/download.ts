@@ -1,6 +1,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
 import type { BodyPart } from "../../client/bodies/resumable-body.ts";
+import { abortReason, throwIfAborted } from "../../platform/abort.ts";
 import { sleep } from "../../platform/timers.ts";
 import { BodyCopy } from "./body-copy.ts";
 import { ResponseRate } from "./response-rate.ts";
@@ -129,7 +130,7 @@ export class Download {
 
   async #next(): Promise<Uint8Array | undefined> {
     while (this.#unread.length === 0 && !this.#end && !this.#rest) await this.#readOrigin();
-    this.request.signal.throwIfAborted();
+    throwIfAborted(this.request.signal);
     const chunk = this.#unread.shift();
     if (chunk) {
       this.#passedBytes += chunk.byteLength;
@@ -173,8 +174,8 @@ export class Download {
     const source = {
       start: (controller: ReadableByteStreamController) =>
         signal.addEventListener("abort", () => {
-          this.#endWith({ error: signal.reason });
-          controller.error(signal.reason);
+          this.#endWith({ error: abortReason(signal) });
+          controller.error(abortReason(signal));
         }),
       pull: (controller: ReadableByteStreamController) => this.#pull(controller),
       cancel: () => {

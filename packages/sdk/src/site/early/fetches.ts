@@ -1,6 +1,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
 import { isInstance } from "../../base/realms.ts";
+import { abortReason, abortWith, throwIfAborted } from "../../platform/abort.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import { abortable } from "../../platform/timers.ts";
@@ -85,10 +86,10 @@ async function download(
   parts: FetchParts,
 ): Promise<Response> {
   const { url, signal } = request;
-  signal.throwIfAborted();
+  throwIfAborted(signal);
   if (parts.patience) await abortable(parts.patience, signal);
   const abort = new AbortController();
-  signal.addEventListener("abort", () => abort.abort(signal.reason));
+  signal.addEventListener("abort", () => abortWith(abort, abortReason(signal)));
   const known = parts.files.announce(url, { isPlayed: false }).catch(() => undefined);
   const head = await send(abort.signal);
   const { status, headers, redirected } = head;

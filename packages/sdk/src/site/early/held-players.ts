@@ -1,3 +1,4 @@
+import { listen } from "../../platform/abort.ts";
 import { pageUrl, parseUrl } from "../../platform/urls.ts";
 import { wrap, wrapAccessor } from "../../platform/wrap.ts";
 
@@ -88,7 +89,7 @@ export class HeldPlayers {
     srcChanges.observe(player, { attributeFilter: ["src"] });
     // The window gets no events of a player that the page has detached, or moved into a shadow root.
     const onEvent = (event: Event) => event.composedPath().includes(window) || this.#onEvent(event);
-    for (const type of EVENTS) player.addEventListener(type, onEvent, { capture: true, signal: stop.signal });
+    for (const type of EVENTS) listen(player, type, onEvent, { capture: true, until: stop.signal });
     this.#holds.set(player, { isHeld: true, hasStarted: false, isOwnLoad: true, stop, srcChanges });
     return true;
   }

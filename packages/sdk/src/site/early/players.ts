@@ -1,6 +1,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { second } from "../../base/time.ts";
 import { hasRivuletName } from "../../page/service-worker-name.ts";
+import { listen } from "../../platform/abort.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import { trustedUrl } from "../../platform/trusted-url.ts";
 import { isCrossOrigin, pageUrl } from "../../platform/urls.ts";
@@ -106,7 +107,7 @@ function loadWithCors(player: HTMLMediaElement): void {
   const changes = new MutationObserver(restore);
   changes.observe(player, { attributeFilter: ["src", "crossorigin"], subtree: true });
   for (const type of ["loadedmetadata", "error"])
-    player.addEventListener(type, () => restore([]), { capture: true, signal: stop.signal });
+    listen(player, type, () => restore([]), { capture: true, until: stop.signal });
 }
 
 /** False for a player that has sent its request, or that sends none yet. */

@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 
 const WINDOW_MS = 0.75 * second;
@@ -21,7 +22,7 @@ export class ResponseRate {
 
   add(bytes: number, now: number): void {
     this.#bytes += bytes;
-    if (now >= (this.#marks.at(-1)?.at ?? this.#since) + MARK_EVERY_MS)
+    if (now >= (lastOf(this.#marks)?.at ?? this.#since) + MARK_EVERY_MS)
       this.#marks = [...this.#marks, { at: now, bytes: this.#bytes }].slice(-MAX_MARKS);
   }
 

@@ -1,4 +1,5 @@
 import { concatBytes, MIB } from "../../base/bytes.ts";
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 import { MAX_BYTES_PER_SECOND, neededFromPeers } from "../../client/bodies/cancelling.ts";
 import { lastByteRange, withContentRange } from "../../client/bodies/hidden-range.ts";
@@ -163,7 +164,7 @@ class Takeover {
     const adopting: Promise<unknown>[] = [];
     return new PieceVerifier(this.#listed, start, (offset, bytes) => {
       // In order, so that a store which is too small for the file keeps its end in one run.
-      const previous = Promise.resolve(adopting.at(-1));
+      const previous = Promise.resolve(lastOf(adopting));
       adopting.push(previous.then(() => engine.adopt(this.#listed.listedUrl, bytes, offset)));
       return adopting.length > MAX_ADOPTING && adopting.shift();
     });

@@ -1,5 +1,6 @@
 import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
+import { throwIfAborted } from "../../platform/abort.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import { isNative, wrap, xhrPrototype } from "../../platform/wrap.ts";
 import { largeRequest } from "./fetches.ts";
@@ -148,16 +149,16 @@ class FetchedXhr {
     let [loaded, reported, reportedAt] = [0, 0, Number.NEGATIVE_INFINITY];
     const reportProgress = () => {
       this.#enter(LOADING);
-      signal.throwIfAborted();
+      throwIfAborted(signal);
       [reported, reportedAt] = [loaded, performance.now()];
       this.#fire("progress", loaded, total);
-      signal.throwIfAborted();
+      throwIfAborted(signal);
     };
-    signal.throwIfAborted();
+    throwIfAborted(signal);
     this.#head = head;
     this.#enter(HEADERS_RECEIVED);
     const counted = countedBody(head, (bytes) => {
-      signal.throwIfAborted();
+      throwIfAborted(signal);
       loaded += bytes;
       // CORS hides Content-Encoding, and the length was that of the compressed body.
       if (loaded > total) total = 0;
@@ -167,7 +168,7 @@ class FetchedXhr {
     // The browser collects the body, and keeps a blob outside the page's memory.
     const whole = new Response(counted, { headers: { "content-type": type } });
     const body = await (this.#xhr.responseType === "blob" ? whole.blob() : whole.arrayBuffer());
-    signal.throwIfAborted();
+    throwIfAborted(signal);
     if (loaded > reported) reportProgress();
     this.#body = body;
     clearTimeout(this.#timer);

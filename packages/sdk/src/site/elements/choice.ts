@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import { partsOf } from "./element-watcher.ts";
 
@@ -93,7 +94,7 @@ export function watchBrowserChoice(
     }
     copy.srcset = srcsetOf(part, candidates, ({ blank }) => blank);
   }
-  const last = candidates.at(-1);
+  const last = lastOf(candidates);
   if (last && last.descriptor === undefined) copy.src = last.blank;
   removeCopies.register(element, copy);
   // After an `error` there is no choice: the page's CSP blocks `blob:`.

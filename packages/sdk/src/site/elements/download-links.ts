@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { lastOf } from "../../base/compat.ts";
 import { isInstance } from "../../base/realms.ts";
 import { minute, second } from "../../base/time.ts";
 import { decoded } from "../../content/url-path.ts";
@@ -50,7 +51,7 @@ export class DownloadLinks {
     const path = event.composedPath();
     const link = path.find((target) => isInstance(target, HTMLAnchorElement));
     if (!link) return;
-    const last = path.at(-1);
+    const last = lastOf(path);
     const listener = (bubbled: Event) => bubbled === event && this.#handle(link, event as MouseEvent);
     last?.addEventListener("click", listener);
     setTimeout(() => last?.removeEventListener("click", listener));

@@ -1,4 +1,6 @@
+import { lastOf } from "../../base/compat.ts";
 import { isInstance } from "../../base/realms.ts";
+import { listen } from "../../platform/abort.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
 import { type BrowserChoice, type Candidate, candidatesOf, srcsetOf, watchBrowserChoice } from "./choice.ts";
 import { partsOf } from "./element-watcher.ts";
@@ -173,7 +175,8 @@ export class ServedElement {
     // The page's CSP may block `blob:`. Then the browser tries.
     const settled = new AbortController();
     for (const name of ["load", "loadedmetadata", "error"])
-      element.addEventListener(
+      listen(
+        element,
         name,
         () => {
           settled.abort();
@@ -181,14 +184,14 @@ export class ServedElement {
           element.removeAttribute(attribute);
           this.#leaveToBrowser("origin");
         },
-        { signal: settled.signal },
+        { until: settled.signal },
       );
   }
 
   /** The original value, or the absolute URL if the original would mean another file since the page's address changed. */
   get #src(): string {
     const original = this.#original;
-    const url = this.#candidates.at(-1)?.url;
+    const url = lastOf(this.#candidates)?.url;
     return !original || !url || parseUrl(original, this.#element.baseURI)?.href === url ? original : url;
   }
 }

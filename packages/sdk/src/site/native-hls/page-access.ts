@@ -4,7 +4,7 @@ import { say } from "../../platform/console.ts";
 /** The part of a media element that tells when segments are needed. */
 export type PlayingElement = Pick<
   HTMLMediaElement,
-  "buffered" | "currentTime" | "playbackRate" | "seeking" | "addEventListener"
+  "buffered" | "currentTime" | "playbackRate" | "seeking" | "addEventListener" | "removeEventListener"
 >;
 
 /** What native HLS needs of its page and its browser. */

@@ -1,6 +1,7 @@
 import { second } from "../../base/time.ts";
 import type { Line, Playback, RivuletRequestInit } from "../../client/segments/playback.ts";
 import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
+import { listen, throwIfAborted } from "../../platform/abort.ts";
 import { abortable, sleep } from "../../platform/timers.ts";
 import type { PageAccess, PlayingElement } from "./page-access.ts";
 import type { Segment, Stream, Track } from "./playlists.ts";
@@ -73,7 +74,7 @@ export class SegmentLoads {
     const since = performance.now();
     if (isOptional) this.#open.set(abort, track.segments.get(url)?.durationMs ?? 0);
     try {
-      signal.throwIfAborted();
+      throwIfAborted(signal);
       const playback = { dueInMs, playlist: this.#stream.url, live: track.isLive, ...placeIn(track, url) };
       const response = await abortable(this.#rivulet.fetch(url, { playback, credentials, signal }), signal);
       if (response.status !== 200) {
@@ -108,8 +109,8 @@ export class SegmentLoads {
       listening.abort();
       this.#watched.delete(element);
     };
-    element.addEventListener("seeking", onSeeking, { signal });
-    element.addEventListener("emptied", onEmptied, { signal });
+    listen(element, "seeking", onSeeking, { until: signal });
+    listen(element, "emptied", onEmptied, { until: signal });
   }
 }
 

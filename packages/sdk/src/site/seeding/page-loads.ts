@@ -1,5 +1,6 @@
 import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
+import { lastOf } from "../../base/compat.ts";
 import { isInstance } from "../../base/realms.ts";
 import { takeEarlierLoads } from "../../client/stats/earlier-loads.ts";
 import type { RequestLog, TappedRequest } from "../../page/request-log.ts";
@@ -113,7 +114,7 @@ class PageLoads {
   }
 
   get #role(): Role | undefined {
-    return this.roles.find(({ tab }) => tab) ?? this.roles.at(-1);
+    return this.roles.find(({ tab }) => tab) ?? lastOf(this.roles);
   }
 
   /** Undefined while no engine runs. */

@@ -1,5 +1,6 @@
 import { second } from "../../base/time.ts";
 import { bodyPartOf, resumableBody } from "../../client/bodies/resumable-body.ts";
+import { randomId } from "../../platform/crypto.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { DownloadSupport } from "../download-support.ts";
 import { downloadHeaders } from "./download-headers.ts";
@@ -61,9 +62,7 @@ export class Downloads {
     if (!support) return report({ state: "declined" });
     const download = { ...support, link, pageId, report, abort: new AbortController() };
     port.onmessage = () => download.abort.abort();
-    const url = support.needsFrame
-      ? `${link.url.replace(/#.*/s, "")}#rivulet-${crypto.randomUUID()}`
-      : link.url;
+    const url = support.needsFrame ? `${link.url.replace(/#.*/s, "")}#rivulet-${randomId()}` : link.url;
     const expire = () => this.#take(url)?.report({ state: "declined" });
     expire();
     this.#expected.set(url, download);

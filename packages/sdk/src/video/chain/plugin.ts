@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import type { Hooks, Plugin } from "../../client/plugin.ts";
@@ -31,7 +32,7 @@ export class FollowedChain implements Hooks {
   }
 
   onContents(open: readonly OpenManifest[]): void {
-    const newest = open.filter(({ manifest }) => manifest.live?.chain).at(-1);
+    const newest = lastOf(open.filter(({ manifest }) => manifest.live?.chain));
     const isKept = newest === this.#newest && this.#stream !== undefined && open.includes(this.#stream);
     this.#newest = newest;
     if (!isKept) this.#follow(newest);

@@ -1,4 +1,5 @@
 import { attempt } from "../../base/attempt.ts";
+import { lastOf } from "../../base/compat.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
@@ -224,7 +225,7 @@ function targetOf(player: DashPlayer, { customData: { request } }: DashRequest):
   const { duration, mediaType, representation } = request ?? {};
   const { bufferTimeDefault, bufferTimeAtTopQuality } = player.getSettings?.().streaming?.buffer ?? {};
   if (!duration || !mediaType) return undefined;
-  const isTop = player.getRepresentationsByType?.(mediaType).at(-1)?.id === representation?.id;
+  const isTop = lastOf(player.getRepresentationsByType?.(mediaType) ?? [])?.id === representation?.id;
   const goal = (isTop ? bufferTimeAtTopQuality : bufferTimeDefault) ?? 0;
   const media = player.getVideoElement();
   const live = player.isDynamic?.() && {

@@ -1,5 +1,6 @@
 import type Hls from "hls.js";
 import type { FragmentLoaderContext } from "hls.js";
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
 import { type HlsLoadOptions, HlsSegmentLoad } from "./hls-loader.ts";
@@ -82,7 +83,7 @@ function placeOf(player: Hls, { frag, part }: FragmentLoaderContext): PlayedStre
     // hls.js 1.5 does not tell how far `maxBufferSize` takes it beyond the setting.
     goal: player.maxBufferLength || Math.min(config.maxBufferLength, config.maxMaxBufferLength),
     live: details?.live && {
-      newestStart: all.at(-1)?.start ?? 0,
+      newestStart: lastOf(all)?.start ?? 0,
       age: details.age,
       window: details.totalduration,
     },

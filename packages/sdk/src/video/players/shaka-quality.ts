@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import type { SegmentSource } from "./segment-source.ts";
 import type { ShakaContext, ShakaPlayer } from "./shaka-api.ts";
 
@@ -49,7 +50,7 @@ export class ShakaQuality {
     if (!media) return;
     this.#source.measure?.(media, {
       bitrate: () =>
-        (this.#switches.find(({ from }) => from <= media.currentTime) ?? this.#switches.at(-1))?.bitrate,
+        (this.#switches.find(({ from }) => from <= media.currentTime) ?? lastOf(this.#switches))?.bitrate,
       // An attached element looks as if it were loading, also while the player has nothing to load.
       autoplay: () => (player.getMediaElement() === media ? media.autoplay && isLoading : undefined),
       buffering: () => player.isBuffering?.() ?? false,

@@ -11,6 +11,7 @@ import { findOrigin } from "../../content/origin-patterns.ts";
 import { streamSwarmId } from "../../content/stream-swarms.ts";
 import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 import type { Hasher } from "../../engine/ports.ts";
+import { listen } from "../../platform/abort.ts";
 import { say } from "../../platform/console.ts";
 import { SEGMENT } from "../../platform/store/indexeddb-records.ts";
 import { storedSegmentKeys } from "../../platform/store/listed-files.ts";
@@ -66,8 +67,8 @@ export class WatchedTitles {
     const onStorage = ({ key }: StorageEvent) => (key === null || key.endsWith("watched")) && this.review();
     const onShow = ({ persisted }: PageTransitionEvent) =>
       persisted && this.#startWith(readWatchList(parts.storage));
-    globalThis.addEventListener?.("storage", onStorage, { signal });
-    globalThis.addEventListener?.("pageshow", onShow, { signal });
+    listen(globalThis, "storage", onStorage, { until: signal });
+    listen(globalThis, "pageshow", onShow, { until: signal });
     this.#startWith(readWatchList(parts.storage));
   }
 

@@ -1,5 +1,5 @@
 import { formatBytes } from "../../../base/bytes.ts";
-import { html, setText } from "../../../platform/dom.ts";
+import { html, setChildren, setText } from "../../../platform/dom.ts";
 import { formatPart, joinFacts, ratioOf } from "../format.ts";
 import { button } from "../parts/button.ts";
 import { ICON, icon } from "../parts/icon.ts";
@@ -67,7 +67,7 @@ export class FileRow {
 
   #showComplete(isComplete: boolean): void {
     this.#isComplete = isComplete;
-    this.#end.replaceChildren();
+    setChildren(this.#end);
     if (!isComplete) return;
     const node = this.#node;
     const { text, download, marksComplete } = this.#work;

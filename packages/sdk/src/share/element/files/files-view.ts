@@ -1,4 +1,4 @@
-import { html, setText } from "../../../platform/dom.ts";
+import { html, setChildren, setText } from "../../../platform/dom.ts";
 import type { SharedFile } from "../../format/file-stream.ts";
 import { formatFiles } from "../format.ts";
 import type { RowWork } from "./file-row.ts";
@@ -63,7 +63,7 @@ export class FilesView {
   #byFolder(): FolderView {
     const view = new FolderView(this.#tree.children, this.#work, this.#open);
     setText(this.#found, "");
-    this.#body.replaceChildren(view.element);
+    setChildren(this.#body, view.element);
     return view;
   }
 
@@ -74,7 +74,7 @@ export class FilesView {
     const rows = some.map((file): [FileNode, FileRow] => [file, new FileRow(file, this.#work, file.path)]);
     const list = html("ul", { class: "file-list" });
     list.append(...rows.map(([, row]) => html("li", {}, row.element)));
-    this.#body.replaceChildren(list);
+    setChildren(this.#body, list);
     const files = all.length === 0 ? text("files.none") : text("files.count", { count: all.length });
     setText(
       this.#found,

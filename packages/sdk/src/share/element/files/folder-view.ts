@@ -1,4 +1,4 @@
-import { html } from "../../../platform/dom.ts";
+import { html, setChildren } from "../../../platform/dom.ts";
 import { button } from "../parts/button.ts";
 import { ICON, icon } from "../parts/icon.ts";
 import { FileRow, type RowWork } from "./file-row.ts";
@@ -41,7 +41,8 @@ export class FolderView {
     this.#more.hidden = left === 0;
     if (left === 0) return;
     const label = this.#work.text("files.showMore", { count: Math.min(left, LINES_AT_ONCE), total: left });
-    this.#more.replaceChildren(
+    setChildren(
+      this.#more,
       button(label, { kind: "quiet" }, () => {
         this.#add();
         this.show(this.#fileDoneBytes);

@@ -1,5 +1,6 @@
 import { formatBytes } from "../../../base/bytes.ts";
 import { RivuletError } from "../../../base/errors.ts";
+import { setChildren } from "../../../platform/dom.ts";
 import type { ReceivedShare } from "../../browser/api.ts";
 import { MEMORY_LIMIT_BYTES } from "../../browser/memory-sink.ts";
 import type { SharedFile } from "../../format/file-stream.ts";
@@ -93,7 +94,7 @@ export class Download {
     const view = this.#newView(share);
     if (this.#isAccepted && share.progress.state !== "seeding") view.setAccepted();
     this.#shown = { share, view };
-    root.replaceChildren(this.#troubles.element, this.#offered?.() ?? view.element);
+    setChildren(root, this.#troubles.element, this.#offered?.() ?? view.element);
     this.#pace.now();
   }
 
@@ -148,7 +149,7 @@ export class Download {
     share.on("files", () => this.#pace.request());
     share.on("progress", () => this.#pace.request());
     share.on("problem", ({ error }) => this.#onProblem(share, error));
-    this.#context.root.replaceChildren(this.#troubles.element, view.element);
+    setChildren(this.#context.root, this.#troubles.element, view.element);
     this.#pace.now();
     // The field that had the focus is gone.
     if (this.#options.password !== undefined) view.focus();
@@ -169,7 +170,7 @@ export class Download {
         this.#accept(isOnDisk);
       };
       this.#offered = () => offerView(this.#context, { files, obstacle: obstacle(), decide });
-      root.replaceChildren(this.#troubles.element, this.#offered());
+      setChildren(root, this.#troubles.element, this.#offered());
       // The heading, not "Accept": a key that was meant for the page must not start a download.
       root.querySelector("h2")?.focus();
       if (fits) return events.offered(files);
@@ -187,7 +188,7 @@ export class Download {
     this.#isAccepted = true;
     if (!isOnDisk) this.#troubles.show(troubleNamed(text, "storage-unavailable"));
     view.setAccepted();
-    root.replaceChildren(this.#troubles.element, view.element);
+    setChildren(root, this.#troubles.element, view.element);
     this.#pace.now();
     view.focus();
   }

@@ -1,4 +1,4 @@
-import { html } from "../../../platform/dom.ts";
+import { html, setChildren } from "../../../platform/dom.ts";
 import { button } from "../parts/button.ts";
 import { buttonRow, endCard } from "../parts/end-card.ts";
 import { ICON } from "../parts/icon.ts";
@@ -44,7 +44,7 @@ export class Receiver implements Screen {
   }
 
   redraw(): void {
-    if (this.#card) this.#context.root.replaceChildren(this.#card.make());
+    if (this.#card) setChildren(this.#context.root, this.#card.make());
     else this.#download?.redraw();
   }
 
@@ -69,7 +69,7 @@ export class Receiver implements Screen {
     const { root, text } = this.#context;
     this.#card = undefined;
     this.#password = password;
-    root.replaceChildren(html("p", { class: "opening" }, text("receive.opening")));
+    setChildren(root, html("p", { class: "opening" }, text("receive.opening")));
     this.#download = new Download(this.#context, {
       link: this.link,
       password,
@@ -117,7 +117,7 @@ export class Receiver implements Screen {
   #showCard(make: () => HTMLElement, isFailure = false): void {
     const card = make();
     this.#card = { make, isFailure };
-    this.#context.root.replaceChildren(card);
+    setChildren(this.#context.root, card);
     (card.querySelector("input") ?? card.querySelector("h2"))?.focus();
   }
 }

@@ -1,5 +1,5 @@
 import { formatBytes } from "../../../base/bytes.ts";
-import { html, setText } from "../../../platform/dom.ts";
+import { html, setChildren, setText } from "../../../platform/dom.ts";
 import type { ReceivedShare } from "../../browser/api.ts";
 import type { ShareProgress } from "../../transfer/share.ts";
 import { totalBytesOf } from "../files/file-tree.ts";
@@ -123,7 +123,7 @@ export class ReceivingView {
       download: share.files.length > 1 ? ({ index }) => void save.downloadFile(index) : undefined,
     });
     setText(this.#offer, joinFacts([shareTitle(text, share.files), formatBytes(totalBytesOf(share.files))]));
-    this.#saving.replaceChildren(save.element);
-    this.#list.replaceChildren(this.#files.element);
+    setChildren(this.#saving, save.element);
+    setChildren(this.#list, this.#files.element);
   }
 }

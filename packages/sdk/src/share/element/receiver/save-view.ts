@@ -1,3 +1,4 @@
+import { lastOf } from "../../../base/compat.ts";
 import { html, setText } from "../../../platform/dom.ts";
 import type { ReceivedShare } from "../../browser/api.ts";
 import { portableName } from "../../format/local-names.ts";
@@ -93,7 +94,7 @@ export class SaveView {
     const { text, announcer } = this.#context;
     await this.#try(async () => {
       const file = await this.#share.file(index);
-      const name = portableName(this.#share.files[index]?.path.split("/").at(-1) ?? "file");
+      const name = portableName(lastOf(this.#share.files[index]?.path.split("/") ?? []) ?? "file");
       if (!file) return announcer.report(text("save.incomplete", { name: shownName(name) }));
       download(file, name);
       const result = text("save.downloaded", { name: shownName(name) });

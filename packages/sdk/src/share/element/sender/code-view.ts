@@ -1,4 +1,4 @@
-import { html, setText } from "../../../platform/dom.ts";
+import { html, setChildren, setText } from "../../../platform/dom.ts";
 import type { ShareCode } from "../../code/offer.ts";
 import type { TextKey } from "../default-texts.ts";
 import { button, setLabel } from "../parts/button.ts";
@@ -77,7 +77,7 @@ export class CodeView {
     );
     const where = html("strong", { dir: "ltr" }, this.#address);
     this.#show(() => {
-      this.#shown.replaceChildren(code, html("p", { class: "hint" }, text("code.where"), " ", where), left);
+      setChildren(this.#shown, code, html("p", { class: "hint" }, text("code.where"), " ", where), left);
       this.#label("code.cancel");
       tick();
     });
@@ -92,14 +92,14 @@ export class CodeView {
   }
 
   #showInvitation(): void {
-    this.#shown.replaceChildren(html("p", { class: "hint" }, this.#context.text("code.invitation")));
+    setChildren(this.#shown, html("p", { class: "hint" }, this.#context.text("code.invitation")));
     this.#label("code.show");
   }
 
   #end(tone: "done" | "over" | "bad", message: () => string): void {
     const sign = icon(tone === "done" ? ICON.check : ICON.alert);
     this.#show(() => {
-      this.#shown.replaceChildren(html("p", { class: "code-outcome", "data-tone": tone }, sign, message()));
+      setChildren(this.#shown, html("p", { class: "code-outcome", "data-tone": tone }, sign, message()));
       this.#label("code.showNew");
     });
     this.#context.announcer.report(message());

@@ -1,3 +1,4 @@
+import { listen } from "../../../platform/abort.ts";
 import { html } from "../../../platform/dom.ts";
 import { ICON, icon } from "../parts/icon.ts";
 
@@ -51,11 +52,11 @@ export function watchDrops(target: DropOptions): void {
     event.preventDefault();
     take(data);
   };
-  root.addEventListener("dragenter", onOver, { signal });
-  root.addEventListener("dragover", onOver, { signal });
-  root.addEventListener("dragleave", onLeave, { signal });
-  root.addEventListener("drop", onDrop, { signal });
-  addEventListener("paste", onPaste, { signal });
+  listen(root, "dragenter", onOver, { until: signal });
+  listen(root, "dragover", onOver, { until: signal });
+  listen(root, "dragleave", onLeave, { until: signal });
+  listen(root, "drop", onDrop, { until: signal });
+  listen(globalThis, "paste", onPaste, { until: signal });
   targets.add(target);
   signal.addEventListener("abort", () => targets.delete(target));
 }
@@ -74,7 +75,7 @@ function pasteTarget(event: ClipboardEvent): DropOptions | undefined {
   const [first] = event.composedPath();
   const isField =
     first instanceof HTMLElement &&
-    (first.isContentEditable || first.matches("textarea, input:not([type=checkbox], [type=radio])"));
+    (first.isContentEditable || first.matches("textarea, input:not([type=checkbox]):not([type=radio])"));
   if (isField) return undefined;
   const open = [...targets].filter(({ root, isOpen }) => isOpen() && root.getClientRects().length > 0);
   const focused = open.find(({ root }) => (root.getRootNode() as ShadowRoot).activeElement);

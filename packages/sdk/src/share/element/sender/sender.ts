@@ -1,5 +1,5 @@
 import { RivuletError } from "../../../base/errors.ts";
-import { html } from "../../../platform/dom.ts";
+import { html, setChildren } from "../../../platform/dom.ts";
 import { TroubleList } from "../parts/trouble-list.ts";
 import { serverTroubleOf, troubleNamed, troubleOf } from "../parts/trouble-words.ts";
 import { codeForm } from "../receiver/code-form.ts";
@@ -116,7 +116,7 @@ export class Sender implements Screen {
       codeForm(this.#context),
       dropVeil(this.#context.text("choose.dropping")),
     );
-    this.#context.root.replaceChildren(html("div", { class: "share-start" }, html("slot"), column));
+    setChildren(this.#context.root, html("div", { class: "share-start" }, html("slot"), column));
   }
 
   /** Adds what the user has picked, dropped or pasted. */

@@ -1,5 +1,5 @@
 import { formatBytes } from "../../../base/bytes.ts";
-import { html, setText } from "../../../platform/dom.ts";
+import { html, setChildren, setText } from "../../../platform/dom.ts";
 import { shownName } from "../files/file-name.ts";
 import { nameElement } from "../files/name-element.ts";
 import { formatFiles } from "../format.ts";
@@ -102,15 +102,15 @@ export class StagingView {
   show(items: readonly StagedItem[]): void {
     const wasEmpty = !this.#full.isConnected;
     const isEmpty = items.length === 0;
-    this.element.replaceChildren(isEmpty ? this.#empty : this.#full, this.#reading);
+    setChildren(this.element, isEmpty ? this.#empty : this.#full, this.#reading);
     if (isEmpty) return;
-    this.#list.replaceChildren(...items.slice(0, LISTED).map((item) => this.#item(item)));
+    setChildren(this.#list, ...items.slice(0, LISTED).map((item) => this.#item(item)));
     const unlisted = items.length - LISTED;
     if (unlisted > 0)
       this.#list.append(html("li", { class: "more" }, this.#text("common.more", { count: unlisted })));
     const { fileCount, sizeBytes } = totalOf(items);
     setText(this.#total, formatFiles(this.#text, fileCount, sizeBytes));
-    this.#notes.replaceChildren(...leftOutNotes(this.#text, items));
+    setChildren(this.#notes, ...leftOutNotes(this.#text, items));
     this.#send.disabled = fileCount === 0 || this.#isBusy;
     // What comes next is one key away.
     if (wasEmpty) this.#send.focus({ preventScroll: true });

@@ -1,3 +1,4 @@
+import { setChildren } from "../../../platform/dom.ts";
 import type { SentShare } from "../../browser/api.ts";
 import { withToken } from "../../transfer/link-url.ts";
 import { confirmAction } from "../parts/confirm-dialog.ts";
@@ -60,7 +61,7 @@ export class Upload {
       if (error !== share.progress.error) this.#troubles.show(troubleOf(text, error));
     });
     this.#pace.now();
-    root.replaceChildren(this.#troubles.element, this.#view.element);
+    setChildren(root, this.#troubles.element, this.#view.element);
     this.#view.focus();
     if (root.getBoundingClientRect().top < 0) root.scrollIntoView();
   }
@@ -75,7 +76,7 @@ export class Upload {
     this.#view = new SendingView(this.#context, this.#parts);
     this.#parts.code.redraw();
     this.#pace.now();
-    this.#context.root.replaceChildren(this.#troubles.element, this.#view.element);
+    setChildren(this.#context.root, this.#troubles.element, this.#view.element);
   }
 
   /** Whether a link in the address bar may take this share's place. Its own never does. */
