@@ -12,6 +12,7 @@ import { internetOptions, type Scenario, USAGE } from "./support/internet/option
 import { pageRound } from "./support/internet/page-round.ts";
 import { unmetRequirement } from "./support/internet/requirements.ts";
 import { InternetStage, type Measurements } from "./support/internet/stage.ts";
+import { tvRound } from "./support/internet/tv-round.ts";
 import { abandonRound, liveRound, vodRound } from "./support/internet/video-rounds.ts";
 import { DESKTOP, PHONE, playbackRound, startRound } from "./support/internet/visitor-cost-rounds.ts";
 import { weakRound } from "./support/internet/weak-round.ts";
@@ -70,6 +71,8 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
   },
   channel: { channel: channelRound },
   weak: {
+    tv: (stage) => tvRound(stage, "mapped", durationMs),
+    plainTv: (stage) => tvRound(stage, "plain", durationMs),
     weak: (stage) => weakRound(stage, "mapped", frame),
     plainWeak: (stage) => weakRound(stage, "plain", frame),
   },

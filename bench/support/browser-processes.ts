@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 
 /** Memory of a browser's processes, bytes: private plus proportional shared memory, without mapped files. */
@@ -30,6 +31,12 @@ export function browserSeconds(browserPid: number): number {
   return ticks / TICKS_PER_SECOND;
 }
 
+/** The disk space of a profile, or of a folder in it. */
+export function folderBytes(folder: string): number {
+  const total = execFileSync("du", ["--summarize", "--block-size=1", folder], { encoding: "utf8" });
+  return Number.parseInt(total, 10);
+}
+
 /** The fields of `/proc/PID/stat` from the state on; the name before it may contain spaces. */
 function statOf(pid: number | string): string[] {
   const stat = read(`/proc/${pid}/stat`);
@@ -52,6 +59,9 @@ function family(first: number): number[] {
 function kindOf(pid: number): keyof ProcessMemory {
   const command = read(`/proc/${pid}/cmdline`);
   if (command.includes("--type=renderer")) return "renderer";
+  // Qt WebEngine's renderer keeps the command line of the zygote that forked it.
+  if (command.includes("--type=zygote") && read(`/proc/${statOf(pid)[1]}/cmdline`) === command)
+    return "renderer";
   return command.includes("network.mojom.NetworkService") ? "network" : "others";
 }
 

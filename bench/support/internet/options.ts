@@ -42,7 +42,7 @@ export interface InternetOptions {
   readonly withService: boolean;
   /** Whether it is also played with P2P Media Loader. */
   readonly withP2pml: boolean;
-  /** How long `evening`, `full-origin` and `abandon` last; undefined: each as long as by default. */
+  /** How long `evening`, `full-origin`, `abandon` and the TV of `weak` last; undefined: each as long as by default. */
   readonly durationMs: number | undefined;
   readonly segmentSeconds: number;
   /** A factor for the bit rates and uplinks of `evening`. */
@@ -55,11 +55,11 @@ Options:
   --runs N        rounds of each scenario (3)
   --only NAME,…   run only the rounds of these names, such as officeSeeder
   --cdn NAME      the host of video and of first-visit's files: other, or the same as the page's (other)
-  --frame WxH     weak: the size of the video (1920x1080)
+  --frame WxH     weak: the size of the video on one core (1920x1080)
   --plain         vod and live: also play without Rivulet
   --service       vod, live and office: also play with the manifest service, and no manifest
   --p2pml         vod and live: also play with P2P Media Loader
-  --seconds S     the duration of evening (120) and full-origin (80); a viewer's stay in abandon (30)
+  --seconds S     the duration of evening (120), full-origin (80) and weak's tv (300); a viewer's stay in abandon (30)
   --segment S     evening and full-origin: the duration of a segment (4)
   --scale FACTOR  evening: multiplies all bit rates and uplinks, by at most 1 (1)
 These override the profile:

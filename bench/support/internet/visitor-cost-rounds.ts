@@ -1,7 +1,6 @@
-import { execFileSync } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
-import { browserMemory, browserSeconds } from "../browser-processes.ts";
+import { browserMemory, browserSeconds, folderBytes } from "../browser-processes.ts";
 import { openMedia } from "../media-library.ts";
 import type { MediaRecipe } from "../media-recipes.ts";
 import { sum } from "../results.ts";
@@ -174,11 +173,6 @@ async function play({ site, network }: InternetStage, visit: Visit): Promise<Mea
     UplinkMB: network.uplinkBytes([visitor.home]) / 1e6,
     Stalls: report.stalls,
   };
-}
-
-function folderBytes(folder: string): number {
-  const total = execFileSync("du", ["--summarize", "--block-size=1", folder], { encoding: "utf8" });
-  return Number.parseInt(total, 10);
 }
 
 function named({ name }: Variant, measured: Measurements): Measurements {
