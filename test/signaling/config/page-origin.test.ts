@@ -51,6 +51,33 @@ test("pages that may connect may read manifests too", async (t) => {
   assert.equal(await statusFor("https://a.host.example"), 403);
 });
 
+test("`file://` admits a packaged app on every route, and never the `null` of a sandboxed frame", async (t) => {
+  const server = await runningServer(t, { allowOrigins: ["file://"], origins: ["https://www.example"] });
+  const responsesTo = async (origin: string) => {
+    const get = (path: string) => fetch(httpUrl(server, path), { headers: { origin } });
+    const { status, headers } = await get("/manifest-key");
+    const { refusesOrigin } = (await (await get("/")).json()) as { refusesOrigin?: true };
+    return [status, headers.get("access-control-allow-origin"), refusesOrigin];
+  };
+  await TestClient.connect(server.url, { origin: "file://" });
+  assert.deepEqual(await responsesTo("file://"), [200, "file://", undefined]);
+  for (const origin of ["null", "file://host", "https://www.example"]) {
+    assert.equal((await refusedUpgrade(server.url, { origin })).status, 403, origin);
+    assert.deepEqual(await responsesTo(origin), [403, null, true], origin);
+  }
+});
+
+test("no pattern admits a packaged app", async (t) => {
+  const server = await runningServer(t, { allowOrigins: ["file://*", "https://*"] });
+  assert.equal((await refusedUpgrade(server.url, { origin: "file://" })).status, 403);
+});
+
+test("a policy can name packaged apps, and then leaves sandboxed frames alone", async (t) => {
+  const server = await runningServer(t);
+  server.setPolicies({ "file://": { mode: "off" } });
+  assert.deepEqual([server.policyOf("file://").mode, server.policyOf("null").mode], ["off", "on"]);
+});
+
 test("an origin is read as a browser writes it, and what is more or less than one is none", () => {
   assert.equal(pageOrigin("Capacitor://MyShop/"), "capacitor://MyShop");
   assert.equal(pageOrigin("HTTPS://www.example:443/"), "https://www.example");

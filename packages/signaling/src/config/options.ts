@@ -107,7 +107,7 @@ const OPTION_TABLE = {
 
   /**
    * Page origins whose scripts may connect, such as `https://www.example`, `https://*.example`, or
-   * `capacitor://localhost` for an app. When empty, all pages may. Programs, which send no origin, always may.
+   * `capacitor://localhost` and `file://` for apps. When empty, all pages may. Programs, which send no origin, always may.
    */
   allowOrigins: {
     heading: "Access control",

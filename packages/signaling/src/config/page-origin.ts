@@ -1,10 +1,14 @@
 import { originText, type ReadText } from "./option-kinds.ts";
 
+/** What Chromium sends for every `file:` page that may read local files, such as a packaged TV app. Others send `null`. */
+export const FILE_ORIGIN = "file://";
+
 /**
  * A page's origin as browsers write it in the Origin header. One `*` may stand for any part of the host. Browsers send an
  * origin for the pages of apps and extensions too, such as `capacitor://localhost`, where `URL` has none.
  */
 export const pageOrigin: ReadText = (text) => {
+  if (text.toLowerCase() === FILE_ORIGIN) return FILE_ORIGIN;
   const origin = originText(text) ?? appOrigin(text);
   return origin !== undefined && origin.split("*").length <= 2 ? origin : undefined;
 };
@@ -22,7 +26,7 @@ const MAX_ORIGIN_LENGTH = 300;
 
 /**
  * The site of a request with this `Origin` header: a normalized origin, "" without the header (a program), or "null" for
- * a sandboxed frame, a local file, and whatever is no origin.
+ * a sandboxed frame, an ordinary local file, and whatever is no origin.
  */
 export function siteOf(header: string | undefined): string {
   if (header === undefined) return "";

@@ -168,3 +168,12 @@ test("the causes of all processes are added up by site, for as long as pages rep
   expireCaches();
   assert.deepEqual(await causes(), { "urls-differ": 1 });
 });
+
+test("packaged apps have a row, which travels under a name with a host, as processes of 0.6.0 require", () => {
+  const stage = new AudienceStage();
+  stage.page({ site: "file://" }).report({ peerBytes: 5 });
+  const part = stage.audience.part({ period: "hour" });
+  const text = encodeAudienceMessage("0123456789abcdef", { type: "part", id: 1, part });
+  assert.deepEqual([part.rows[0]?.site, JSON.parse(text).part.rows[0].site], ["file://", "file://localhost"]);
+  assert.deepEqual(decodeAudienceMessage(text)?.message, { type: "part", id: 1, part });
+});

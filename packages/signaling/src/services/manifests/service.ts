@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
 import { type ManifestServiceInfo, urlsDiffer, type WelcomeMessage } from "@rivulet/sdk/protocol";
 import { FetchAllowance } from "../../admission/rate-limits.ts";
-import { PageOriginList, siteOf } from "../../config/page-origin.ts";
+import { FILE_ORIGIN, PageOriginList, siteOf } from "../../config/page-origin.ts";
 import type { ServiceContext } from "../../core.ts";
 import { metric } from "../../monitoring/metrics.ts";
 import type { ServiceStatus } from "../../monitoring/status.ts";
@@ -319,8 +319,8 @@ export class ManifestService implements Service {
   }
 }
 
-/** The origin of the page that sent a request. One to its own origin has only a `Referer`. */
+/** The origin of the page that sent a request, if it names a host. One to its own origin has only a `Referer`. */
 function pageOf({ origin, referer }: IncomingHttpHeaders): string | undefined {
   const site = siteOf(origin ?? /^https?:\/\/[^/]+/.exec(referer ?? "")?.[0]);
-  return site === "" || site === "null" ? undefined : site;
+  return site === "" || site === "null" || site === FILE_ORIGIN ? undefined : site;
 }

@@ -1,5 +1,6 @@
 import { CAUSES, MAX_TITLE_LENGTH } from "@rivulet/sdk/protocol";
 import { readProcessId } from "../../cluster/messages.ts";
+import { FILE_ORIGIN } from "../../config/page-origin.ts";
 import { ifValid, invalid, type JsonRecord, list, record, tuple } from "../../json/read.ts";
 import type { Selection } from "../../monitoring/status.ts";
 import type { ProcessId } from "../../ports.ts";
@@ -15,6 +16,8 @@ import { SUMS_LENGTH } from "./verdict.ts";
 const AUDIENCE_VERSION = 1;
 /** Characters. The largest message is a part with all rows, and a day's strata of all sites. */
 const MAX_LENGTH = 4 * 1024 * 1024;
+/** A process of 0.6.0 or earlier drops a whole message that has a site without a host. No page has the second name. */
+const FILE_SITE = { own: `"${FILE_ORIGIN}"`, sent: `"${FILE_ORIGIN}localhost"` };
 
 /** Sent to all processes. */
 export type AudienceRequest =
@@ -38,7 +41,7 @@ export type AudienceMessage =
     };
 
 export function encodeAudienceMessage(from: ProcessId, message: AudienceMessage): string {
-  return JSON.stringify({ v: AUDIENCE_VERSION, from, ...message });
+  return JSON.stringify({ v: AUDIENCE_VERSION, from, ...message }).replaceAll(FILE_SITE.own, FILE_SITE.sent);
 }
 
 /** Undefined for anything else: other versions and other programs may use the same backplane. */
@@ -47,7 +50,7 @@ export function decodeAudienceMessage(
 ): { readonly from: ProcessId; readonly message: AudienceMessage } | undefined {
   if (text.length > MAX_LENGTH) return undefined;
   return ifValid(() => {
-    const fields = record(JSON.parse(text));
+    const fields = record(JSON.parse(text.replaceAll(FILE_SITE.sent, FILE_SITE.own)));
     if (fields.v !== AUDIENCE_VERSION) return undefined;
     return { from: readProcessId(fields.from), message: messageOf(fields) };
   });

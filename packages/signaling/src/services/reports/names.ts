@@ -1,4 +1,5 @@
 import { MAX_TITLE_LENGTH } from "@rivulet/sdk/protocol";
+import { FILE_ORIGIN } from "../../config/page-origin.ts";
 
 /** A site and one of its titles. An empty name stands for everything that has no row of its own. */
 export interface Place {
@@ -18,7 +19,7 @@ const PERSONAL = /^(moz|safari-web)-extension:/i;
 
 /** Empty for programs, sandboxed frames, personal origins, and hosts that no browser would send. */
 export function siteName(origin: string): string {
-  return ORIGIN.test(origin) && !PERSONAL.test(origin) ? origin : "";
+  return origin === FILE_ORIGIN || (ORIGIN.test(origin) && !PERSONAL.test(origin)) ? origin : "";
 }
 
 /** A title without what may be secret or may disguise it: credentials, query, path parameters, invisible characters. */
