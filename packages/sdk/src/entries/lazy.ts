@@ -10,6 +10,7 @@ import type { Environment } from "../client/environment.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { AppRivulet } from "../page/app-rivulet.ts";
 import type { AppLoader } from "../page/app-visit.ts";
+import { fileAdvice } from "../page/file-page.ts";
 import type { Modules } from "../page/loader.ts";
 import { onPanelKey } from "../page/panel-key.ts";
 import { warnInConsole } from "../platform/console.ts";
@@ -35,8 +36,10 @@ const IMPORTS: { readonly [Name in keyof Modules]: () => Promise<Modules[Name]> 
 
 function explained<Module>(name: string, loading: Promise<Module>): Promise<Module> {
   return loading.catch((cause: unknown) => {
-    const message = `Rivulet's "${name}" chunk failed to load: deploy all files that your bundler wrote.`;
-    throw new RivuletError("unsupported-browser", message, { cause });
+    const fix = fileAdvice(globalThis.location?.href) ?? "Deploy all files that your bundler wrote.";
+    throw new RivuletError("unsupported-browser", `Rivulet's "${name}" chunk failed to load. ${fix}`, {
+      cause,
+    });
   });
 }
 

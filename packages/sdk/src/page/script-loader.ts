@@ -3,6 +3,7 @@ import { VERSION } from "../base/version.ts";
 import { warnOfOtherVersion } from "../platform/console.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import { parseUrl } from "../platform/urls.ts";
+import { fileAdvice } from "./file-page.ts";
 import type { Loader, Modules } from "./loader.ts";
 
 /** The scripts that only a script tag loads. Their callers know their exports. */
@@ -81,8 +82,10 @@ export class ScriptLoader implements Loader {
         this.isWhole = true;
         return this.load("core" as Name);
       }
-      const message = `${href} did not load. Copy all rivulet*.js files there, unmodified, or set data-engine; allow them by CORS and in the CSP.`;
-      throw new RivuletError("unsupported-browser", message, { cause });
+      const fix =
+        fileAdvice(href) ??
+        "Copy all rivulet*.js files there, unmodified, or set data-engine; allow them by CORS and in the CSP.";
+      throw new RivuletError("unsupported-browser", `${href} did not load. ${fix}`, { cause });
     }
   }
 

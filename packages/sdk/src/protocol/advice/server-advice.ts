@@ -7,7 +7,7 @@ export function noCors(host = "The video's host", page = "*", what = "the video"
   return {
     cause: "no-cors",
     why: `${host} sends ${what} without Access-Control-Allow-Origin.`,
-    fix: `Send "Access-Control-Allow-Origin: ${page}" from that host, once, and purge its cache.`,
+    fix: `Send "Access-Control-Allow-Origin: ${page === "null" ? "*" : page}" from that host, once, and purge its cache.`,
   };
 }
 
@@ -31,7 +31,10 @@ export function originRefused(page = "ORIGIN"): Advice {
   return {
     cause: "origin-refused",
     why: `The signaling server refuses pages of ${page}.`,
-    fix: `Start it with --allow-origin ${page}`,
+    fix:
+      page === "null"
+        ? "No flag admits a sandboxed frame or an ordinary file: page. Serve the page from https, and add allow-same-origin to its sandbox."
+        : `Start it with --allow-origin ${page}`,
   };
 }
 
