@@ -95,7 +95,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
         stats: NO_STATS,
         options: absolute,
         setUpload: (upload) => void Object.assign(absolute, { upload }),
-        ...{ wake() {}, hold() {}, measure() {}, bypassed() {}, stopSeeding() {}, close() {} },
+        ...{ wake() {}, hold() {}, measure() {}, bypassed() {}, stopSeeding() {}, fail() {}, close() {} },
       });
       tabs.push(tab);
       return tab;

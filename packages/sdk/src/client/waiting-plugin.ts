@@ -1,6 +1,7 @@
 import type { Emitter } from "../base/emitter.ts";
 import type { ContentId } from "../base/ids.ts";
 import type { Timing } from "../platform/loads.ts";
+import type { CauseName } from "../protocol/advice/causes.ts";
 import type { ClientMessage, WelcomeMessage } from "../protocol/signaling/index.ts";
 import type { SitePolicy } from "../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../protocol/signaling/report.ts";
@@ -45,6 +46,7 @@ export interface WaitingPresence {
   readonly welcome: WelcomeMessage | undefined;
   readonly policy: SitePolicy;
   readonly group: VisitGroup;
+  readonly cause?: CauseName | undefined;
   readonly swarms: ReadonlyMap<unknown, number>;
   offered: ReadonlySet<ContentId> | undefined;
   readonly seeds: boolean;

@@ -1,6 +1,6 @@
 // `rivulet-engine.js` has all parts in one file, for sites that serve no other, rename it, or check it by SRI.
 
-export { checkPage, explain } from "../page/diagnosis.ts";
+export { checkPage, explain, reportOriginOnly } from "../page/diagnosis.ts";
 export * from "./beacon-script.ts";
 export * from "./engine-script.ts";
 // For a cached core of 0.3.0 or 0.4.0, whose site no longer has its scripts of plugins.

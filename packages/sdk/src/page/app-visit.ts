@@ -1,3 +1,4 @@
+import type { RivuletError } from "../base/errors.ts";
 import type { Environment } from "../client/environment.ts";
 import type { GivenOptions } from "../client/options.ts";
 import type { Rivulet } from "../client/rivulet.ts";
@@ -42,6 +43,12 @@ export class AppVisit extends Visit {
     // The site's own files do not wait for gateways.
     if (url.startsWith("http") && !segment.playback && isIpfs(this.options.manifest ?? "")) return false;
     return super.waitFor(url, segment);
+  }
+
+  override fail(error: RivuletError): void {
+    // Reports would go through the browser's own socket.
+    if (this.environment) this.close();
+    else super.fail(error);
   }
 
   protected get scriptUrl(): string | undefined {

@@ -24,6 +24,7 @@ import type { WelcomeMessage } from "../protocol/signaling/index.ts";
 import type { Obstacle } from "./obstacle.ts";
 
 export { VERSION as version } from "../base/version.ts";
+export { reportOriginOnly } from "./origin-only.ts";
 
 /** See `Visit`. */
 interface BlockedVisit {

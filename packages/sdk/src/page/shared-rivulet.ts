@@ -44,6 +44,10 @@ export interface TabEnvironment
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void;
   /** Replaces the option `upload`. */
   setUpload(enabled: boolean): void;
+  /** In place of `close`, when the page turns out to be unable to share. */
+  fail(error: RivuletError): void;
+  /** It still counts the segments that `hold` gets. */
+  readonly isOriginOnly?: boolean | undefined;
   close(): void;
 }
 
@@ -80,7 +84,7 @@ export class SharedRivulet {
     const onFail = (error: RivuletError) => {
       if (signal.aborted) return;
       this.#error = error;
-      environment.close();
+      environment.fail(error);
       // A server that renders the page has nothing to fix.
       if (environment.pageUrl) warnInConsole(error);
       this.#emitter.emit("problem", error);
@@ -122,9 +126,19 @@ export class SharedRivulet {
     if (playback && !playback.bytes) pageNotes().segment = { url, playback };
     if (playback && this.#destroyed.signal.aborted) warnOfDestroyed();
     this.#stoppedTitles.delete(playback?.playlist ?? "");
-    if (!environment.hasConsent || this.#hasEnded || !/^get$/i.test(method)) return send();
-    throwIfAborted(signal);
+    if (!environment.hasConsent || this.#destroyed.signal.aborted || !/^get$/i.test(method)) return send();
     const isSegment = init && playback && !playback.bytes && !request && url.startsWith("http");
+    const sendAndCopy = () =>
+      isSegment
+        ? fetchAndCopy(
+            marked(url),
+            init,
+            (bytes, details) => environment.hold(url, bytes, details),
+            (bytes) => environment.bypassed(bytes),
+          )
+        : send();
+    if (this.#error) return environment.isOriginOnly ? sendAndCopy() : send();
+    throwIfAborted(signal);
     const isStarting = !this.#running;
     const mayWait = await abortable(environment.waitFor(url, isSegment ? init : {}), signal ?? undefined);
     const stored = isSegment && !this.#running && (await environment.stored?.(url, init));
@@ -134,20 +148,14 @@ export class SharedRivulet {
       const call = { since, mayWait, send, keeper: this };
       return this.#joined.fetch(request ?? url, left ? { ...init, playback: left } : init, call);
     }
-    return isSegment
-      ? fetchAndCopy(
-          marked(url),
-          init,
-          (bytes, details) => environment.hold(url, bytes, details),
-          (bytes) => environment.bypassed(bytes),
-        )
-      : send();
+    return sendAndCopy();
   }
 
   async keep(url: string, bytes: Uint8Array, details: SegmentDetails = {}): Promise<void> {
     const href = this.#absolute(url);
     if (this.#running) await this.#running.keep(href, bytes, details);
-    else if (!this.#hasEnded && !this.error) this.#environment.hold(href, bytes, details);
+    else if (!this.#destroyed.signal.aborted && (!this.error || this.#environment.isOriginOnly))
+      this.#environment.hold(href, bytes, details);
   }
 
   pausePrefetch(playlist: string | undefined): void {
@@ -281,10 +289,6 @@ export class SharedRivulet {
 
   get #running(): PageEngine | undefined {
     return this.#tab?.state === "running" ? this.#tab : undefined;
-  }
-
-  get #hasEnded(): boolean {
-    return this.#destroyed.signal.aborted || this.#error !== undefined;
   }
 
   #wake(): Promise<AwakePage> {

@@ -1,11 +1,12 @@
 import type { GivenOptions } from "../client/options.ts";
 import { EarlyMedia } from "../client/quality/early-media.ts";
 import type { QualityReader } from "../client/quality/page-quality.ts";
-import type { Playback, RivuletRequestInit } from "../client/segments/playback.ts";
+import type { Playback, RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
 import { Account } from "../client/stats/account.ts";
 import { type RivuletStats, statsOf } from "../client/stats/statistics.ts";
 import type { WaitingPlugin } from "../client/waiting-plugin.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
+import type { FallbackReason } from "../protocol/signaling/report.ts";
 import type { PageParts } from "./awake-page.ts";
 import type { Loader } from "./loader.ts";
 import { HeldSegments } from "./presence/held-segments.ts";
@@ -33,7 +34,11 @@ export class VisitState {
   declare stored: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
   /** By track, a segment that `stored` has served. An engine then seeds the track. */
   declare storedTracks: Map<string, readonly [url: string, Playback | undefined]> | undefined;
-  /** Called after a segment was held. */
+  /** The page cannot use peers. It counts its segments, and holds none. */
+  declare isOriginOnly: boolean | undefined;
+  /** The latest of those. */
+  declare lastSegment: readonly [url: string, init: RivuletRequestInit] | undefined;
+  /** Called after a segment was held, or counted instead. */
   declare onHeld: (() => void) | undefined;
   /** The instance's listeners, and its end. */
   declare page: PageParts;
@@ -48,6 +53,19 @@ export class VisitState {
     this.scripts = scripts;
     this.options = { ...options, ...(manifest && { manifest }) };
     this.siteOptions = siteOptions;
+  }
+
+  /** For bytes that no manifest was asked about. */
+  count(reason: FallbackReason, bytes: number): void {
+    this.account.addOrigin(this.isOriginOnly ? "visitor-policy" : reason, bytes);
+    this.account.add("unlistedBytes", bytes);
+  }
+
+  /** In place of holding a segment. */
+  countSegment(url: string, bytes: number, { playback }: SegmentDetails): void {
+    this.count("visitor-policy", bytes);
+    if (playback) this.lastSegment = [url, { playback }];
+    this.onHeld?.();
   }
 
   /** Of the time without an engine. */

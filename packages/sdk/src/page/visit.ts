@@ -1,3 +1,4 @@
+import type { RivuletError } from "../base/errors.ts";
 import {
   BEGIN_MS,
   engineBufferMs,
@@ -17,7 +18,6 @@ import { warnInConsole } from "../platform/console.ts";
 import { deferred, resultWithin, sleep, within } from "../platform/timers.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
-import type { FallbackReason } from "../protocol/signaling/report.ts";
 import { Symptoms } from "./advice/symptoms.ts";
 import type { AwakePage, PageParts } from "./awake-page.ts";
 import { firstFrames } from "./first-frames.ts";
@@ -77,6 +77,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     if (!canShare || !looksValid)
       this.#checked = this.scripts.load("diagnosis").then(({ checkPage }) => checkPage(given, this.base));
     this.allow();
+    this.isOriginOnly = !canShare;
     if (!canShare) return;
     this.symptoms = new Symptoms(this.#rivulet, this, {
       ...this.page,
@@ -149,10 +150,14 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void {
     if (!this.hasConsent) return;
+    if (this.isOriginOnly) {
+      this.countSegment(url, bytes.byteLength, details);
+      return;
+    }
     // Scripts from another host take nothing from a full origin, and only the engine can relieve that.
     if (this.scriptUrl?.startsWith(`${parseUrl(url, "")?.origin}/`))
       this.#engineLoadMs = engineLoadMs(bytes.byteLength, details.timing?.bodyMs ?? 0);
-    this.#count("too-early", this.held.add(url, bytes, details, this.#spill));
+    this.count("too-early", this.held.add(url, bytes, details, this.#spill));
     this.onHeld?.();
     for (const plugin of this.plugins) plugin.onHeld?.();
   }
@@ -162,7 +167,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   }
 
   bypassed(bytes: number): void {
-    if (this.hasConsent) this.#count("not-listed", bytes);
+    if (this.hasConsent) this.count("not-listed", bytes);
   }
 
   measure(media: HTMLMediaElement, player: PlayerState = {}): void {
@@ -186,6 +191,23 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     this.waiting?.stop();
     this.held.take();
     for (const plugin of this.plugins.splice(0)) plugin.close();
+  }
+
+  fail(error: RivuletError): void {
+    const held = [...this.held.latest];
+    this.close();
+    if (!this.hasConsent) return;
+    this.isOriginOnly = true;
+    this.onHeld = undefined;
+    for (const { url, sizeBytes, details } of held)
+      this.countSegment(url, details.isCounted ? 0 : sizeBytes, details);
+    // The console has the error, and a script that does not load is most likely its cause.
+    this.scripts
+      .load("diagnosis")
+      .then(({ reportOriginOnly }) =>
+        reportOriginOnly(this, { error, signal: this.page.signal, WaitingPage }),
+      )
+      .catch(() => undefined);
   }
 
   /** Tells the site's owner why the page cannot share, once for each kind of obstacle. */
@@ -238,7 +260,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     const wake = () => this.#wakeAfterFirstFrame();
     const explain = (obstacle: Obstacle) => this.explain(obstacle);
     const mayConnect = Promise.all([this.#checked, this.#begun.promise]);
-    const waiting = new WaitingPage(this.options, { wake, explain }, mayConnect, this.waitingSite);
+    const waiting = new WaitingPage(this.options, { wake, explain }, { mayConnect, site: this.waitingSite });
     this.waiting = waiting;
     const startPlugin = async (name: "waiting-reports" | "watched") => {
       await this.#begun.promise;
@@ -280,10 +302,5 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       timeoutAt - performance.now(),
       this.awake.catch(() => undefined),
     );
-  }
-
-  #count(reason: FallbackReason, bytes: number): void {
-    this.account.addOrigin(reason, bytes);
-    this.account.add("unlistedBytes", bytes);
   }
 }

@@ -50,9 +50,9 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
     files: "Das Manifest der Dateien neu erzeugen.",
   }),
   "visitor-policy": {
-    label: "Vorgabe des Besuchers",
-    why: "Einwilligung, Datenschutzsignal, Verbindung oder CPU-Last des Besuchers schlossen Peers aus.",
-    advice: "rivulet.sharing.because nennt die Einschränkung.",
+    label: "Gerät des Besuchers",
+    why: "Browser, Datenschutzeinstellungen, Verbindung oder CPU-Last des Besuchers schlossen Peers aus.",
+    advice: "In der Seite nennt rivulet.error oder rivulet.sharing.because die Ursache.",
   },
   "site-policy": {
     label: "Policy der Site",

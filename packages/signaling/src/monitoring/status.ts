@@ -14,7 +14,10 @@ export interface AudienceStatus {
   readonly sites: readonly (Row & { readonly policy: SitePolicy })[];
   /** The titles of the selected site, or of all sites; most bytes first. */
   readonly titles: readonly (Row & { readonly site: string })[];
-  /** How many of the pages that are open now save nothing, by the cause that they report. */
+  /**
+   * How many of the pages that are open now save nothing, by the cause that they report. Those with `no-webrtc` or `not-running`
+   * cannot use peers.
+   */
   readonly causes?: Readonly<Partial<Record<CauseName, number>>>;
   /** Of the selected site, or of all sites, whatever the period and title. */
   readonly verdict: Verdict;

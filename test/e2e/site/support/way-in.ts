@@ -52,6 +52,7 @@ export async function openVideoSite(t: TestContext, server: object = {}) {
   return {
     stage,
     signal: signaling.url,
+    server: signaling,
     async visit(body: string, prepare?: (page: Page) => Promise<void>): Promise<Viewer> {
       origin.files.set("/page.html", Buffer.from(SPY + body.replaceAll("SIGNAL", signaling.url)));
       origin.log.reset();

@@ -62,8 +62,7 @@ async function open(
   const page = new WaitingPage(
     { signal: "wss://signal.example", manifest: `${SITE}rivulet.json`, ...options },
     { wake: () => events.wakes++, explain: (obstacle) => events.obstacles.push(obstacle) },
-    undefined,
-    undefined,
+    {},
   );
   t.after(() => {
     page.stop();

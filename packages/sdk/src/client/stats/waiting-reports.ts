@@ -30,7 +30,7 @@ export const start: StartWaiting = (visit, { presence, swarms }) => {
       const { name: url, decodedBodySize: decodedBytes = 0 } = timing;
       const wireBytes = wireBytesOf(timing);
       nextTiming++;
-      if (wireBytes === 0 || isMarked(url) || !swarms.lists(url)) continue;
+      if (wireBytes === 0 || isMarked(url) || requests?.counted.has(timing) || !swarms.lists(url)) continue;
       account.addOrigin(reason, wireBytes, decodedBytes);
       requests?.counted.add(timing);
     }
@@ -61,7 +61,12 @@ export const start: StartWaiting = (visit, { presence, swarms }) => {
     if (title) reporter.played(title, () => shortTitle(title));
     if (!isNew) return;
     reporter.start(count);
-    reporter.welcomed({ everyMs, isOpen: true, send: (report) => presence.send(report) });
+    const { cause } = presence;
+    reporter.welcomed({
+      everyMs,
+      isOpen: true,
+      send: (report) => presence.send({ ...report, ...(cause && { cause }) }),
+    });
   };
   const onClosing = () => {
     count();
@@ -97,10 +102,10 @@ export const start: StartWaiting = (visit, { presence, swarms }) => {
   };
 };
 
-function reasonOf({ state, group, policy, swarms }: WaitingPresence): FallbackReason {
+function reasonOf({ state, group, cause, policy, swarms }: WaitingPresence): FallbackReason {
   const byPolicy = policy.bySiteGroup ? "site-group" : "site-policy";
   const audience = Math.max(...swarms.values());
-  if (state === "off") return "visitor-policy";
+  if (state === "off" || cause) return "visitor-policy";
   if (group === "control") return "control-group";
   if (group === "off") return byPolicy;
   if (state === "down") return "no-signaling";

@@ -6,9 +6,11 @@ import type { GivenOptions } from "../../client/options.ts";
 import { pageStorage } from "../../client/page-storage.ts";
 import { CohortAssignment } from "../../client/policy/cohort.ts";
 import { mayStore } from "../../client/policy/may-store.ts";
+import type { Hasher } from "../../engine/ports.ts";
 import { deviceLimits, type NavigatorLike, type SharingLimit, strictest } from "../../platform/conditions.ts";
-import { createIdentity, randomBytes, sha256 } from "../../platform/crypto.ts";
+import { createIdentity, type Identity, randomBytes, sha256 } from "../../platform/crypto.ts";
 import { FINAL_ERRORS, socketUrl } from "../../platform/tracker/connection.ts";
+import type { CauseName } from "../../protocol/advice/causes.ts";
 import type {
   ClientMessage,
   ErrorMessage,
@@ -43,6 +45,12 @@ export interface WaitingEvents {
   explain(obstacle: Obstacle): void;
 }
 
+/** For a page that cannot use peers, and connects only to report. */
+export interface OriginOnly {
+  readonly cause: CauseName;
+  readonly hasher: Hasher;
+}
+
 interface PresenceEvents {
   /** What the page offers may have changed: with a welcome, a policy, `setUpload` or `stopSeeding`, and once a minute. */
   offer: undefined;
@@ -66,7 +74,9 @@ export class Presence extends Emitter<PresenceEvents> {
   /** Another tab of this browser is in one of its swarms. */
   declare hasOwnTab: boolean;
   policy = OPEN_POLICY;
-  readonly identity = createIdentity(sha256, randomBytes);
+  declare readonly identity: Promise<Identity>;
+  /** Why the page cannot use peers. */
+  declare readonly cause: CauseName | undefined;
   declare readonly cohort: CohortAssignment;
   readonly #options: GivenOptions;
   readonly #events: WaitingEvents;
@@ -81,15 +91,18 @@ export class Presence extends Emitter<PresenceEvents> {
   #reconnectMs = MIN_RECONNECT_MS;
   #isAlive = false;
 
-  constructor(options: GivenOptions, events: WaitingEvents) {
+  constructor(options: GivenOptions, events: WaitingEvents, originOnly?: OriginOnly) {
     super();
+    this.identity = createIdentity(originOnly?.hasher ?? sha256, randomBytes);
+    this.cause = originOnly?.cause;
     this.#options = options;
     this.#events = events;
     this.cohort = new CohortAssignment({ next: Math.random }, mayStore(options) ? pageStorage : undefined);
   }
 
+  /** `off` announces nothing, and is compared with no other group. */
   get group(): VisitGroup {
-    return this.cohort.groupUnder(this.policy);
+    return this.cause ? "off" : this.cohort.groupUnder(this.policy);
   }
 
   /** Whether the page would upload to a peer. */

@@ -6,7 +6,7 @@ import { within } from "../../platform/timers.ts";
 import { watchLargeLoads } from "../large-loads.ts";
 import { tabsName, watchPageAway } from "../tabs/site-tabs.ts";
 import { PageSwarms } from "./page-swarms.ts";
-import { heldLocks, Presence, type WaitingEvents } from "./presence.ts";
+import { heldLocks, type OriginOnly, Presence, type WaitingEvents } from "./presence.ts";
 
 /** For a page that shares its engine with the site's other tabs. */
 export interface WaitingSite {
@@ -21,6 +21,13 @@ export interface WaitingMessage {
   readonly content: string;
 }
 
+interface WaitingSetup {
+  /** The page connects only once this has resolved. */
+  readonly mayConnect?: Promise<unknown>;
+  readonly site?: WaitingSite | undefined;
+  readonly originOnly?: OriginOnly;
+}
+
 /** A page without an engine: its presence at the signaling server, in the swarms of what it loads. */
 export class WaitingPage {
   declare readonly presence: Presence;
@@ -32,15 +39,10 @@ export class WaitingPage {
   #isLate = false;
   #leave = (): void => undefined;
 
-  /** `options`: with an absolute `manifest`. The page connects only once `mayConnect` has resolved. */
-  constructor(
-    options: GivenOptions,
-    events: WaitingEvents,
-    mayConnect: Promise<unknown> | undefined,
-    site: WaitingSite | undefined,
-  ) {
+  /** `options`: with an absolute `manifest`. */
+  constructor(options: GivenOptions, events: WaitingEvents, { mayConnect, site, originOnly }: WaitingSetup) {
     const { manifest } = options;
-    const presence = new Presence(options, events);
+    const presence = new Presence(options, events, originOnly);
     const enter = () => this.#enter(site && tabsName(options));
     this.#events = events;
     this.presence = presence;

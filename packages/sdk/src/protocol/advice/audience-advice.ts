@@ -7,7 +7,14 @@ import * as server from "./server-advice.ts";
 const SEE_PAGE = "The page's console and `rivulet check` name the fix.";
 
 const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> = {
-  "not-running": () => ({ why: "Rivulet cannot run in the page.", fix: SEE_PAGE }),
+  "no-webrtc": () => ({
+    why: "The browser has no WebRTC, or it is turned off.",
+    fix: "Your site cannot change that. These viewers load from the origin.",
+  }),
+  "not-running": () => ({
+    why: "Rivulet cannot run in the page: it is on plain HTTP, or a script does not load.",
+    fix: SEE_PAGE,
+  }),
   "no-cors": server.noCors,
   csp: server.blockedByCsp,
   "server-unreachable": server.serverUnreachable,

@@ -3,6 +3,7 @@
  * names.
  */
 export const CAUSES = [
+  "no-webrtc",
   "not-running",
   "no-cors",
   "csp",

@@ -72,9 +72,9 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
     files: "Generate the files' manifest again.",
   }),
   "visitor-policy": {
-    label: "Visitor's policy",
-    why: "The visitor's consent, privacy signal, connection or CPU load ruled out peers.",
-    advice: "rivulet.sharing.because names the restriction.",
+    label: "Visitor's device",
+    why: "The visitor's browser, privacy settings, connection or CPU load ruled out peers.",
+    advice: "In the page, rivulet.error or rivulet.sharing.because names the cause.",
   },
   "site-policy": {
     label: "Site's policy",

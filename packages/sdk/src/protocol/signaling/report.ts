@@ -57,7 +57,7 @@ export type OriginBytesByReason = Readonly<Record<FallbackReason, number>>;
 
 /**
  * What the site's policy makes of a visit. While a control group runs, the visits that may use peers are drawn into
- * `treatment` and `control`, and only these two are compared. Otherwise they are in `peers`.
+ * `treatment` and `control`, and only these two are compared. Otherwise they are in `peers`. A page that cannot use peers is `off`.
  */
 export const VISIT_GROUPS = ["peers", "treatment", "control", "dry-run", "off"] as const;
 export type VisitGroup = (typeof VISIT_GROUPS)[number];

@@ -239,8 +239,8 @@ export class Audience {
   }
 }
 
-function viewerOf({ site }: Reporter, row: LedgerRow, group: VisitGroup): Viewer {
-  return { site, title: shownTitle(row), group };
+function viewerOf({ site, cause }: Reporter, row: LedgerRow, group: VisitGroup): Viewer {
+  return { site, title: shownTitle(row), group, cause };
 }
 
 function isCompared(group: VisitGroup): group is "treatment" | "control" {

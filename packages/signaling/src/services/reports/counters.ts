@@ -1,4 +1,4 @@
-import { minute, type VisitGroup } from "@rivulet/sdk/protocol";
+import { type CauseName, minute, type VisitGroup } from "@rivulet/sdk/protocol";
 import { ensure } from "../../maps.ts";
 import { WordCounts } from "../../monitoring/counts.ts";
 import type { Weights } from "./ledger.ts";
@@ -16,6 +16,8 @@ export interface Counter {
   readonly labels: Readonly<Record<string, string>>;
   readonly tally: Tally;
   viewers: number;
+  /** Of those, the ones that cannot use peers. */
+  originOnly: number;
 }
 
 export interface CounterValues {
@@ -29,6 +31,7 @@ export interface CounterValues {
 /** A page. Its title is empty unless it is public. */
 export interface Viewer extends Place {
   readonly group: VisitGroup;
+  readonly cause?: CauseName | undefined;
 }
 
 /** This process's reports since its start, for Prometheus. A counter only grows, until it loses its label. */
@@ -66,8 +69,13 @@ export class Counters {
 
   /** A counter that is new since the last scrape reads 0 once: Prometheus' `rate` misses what a series starts with. */
   read(viewers: readonly Viewer[]): CounterValues {
-    for (const counter of [...this.#groups.values(), ...this.#titles.values()]) counter.viewers = 0;
-    for (const viewer of viewers) for (const counter of this.#countersOf(viewer)) counter.viewers += 1;
+    for (const counter of [...this.#groups.values(), ...this.#titles.values()])
+      counter.viewers = counter.originOnly = 0;
+    for (const viewer of viewers)
+      for (const counter of this.#countersOf(viewer)) {
+        counter.viewers += 1;
+        if (viewer.cause === "no-webrtc" || viewer.cause === "not-running") counter.originOnly += 1;
+      }
     const [groups, titles, scraped] = [[...this.#groups.values()], [...this.#titles.values()], this.#scraped];
     const shown = (one: Counter) => (scraped && !scraped.has(one) ? { ...one, tally: emptyTally() } : one);
     this.#scraped = new Set([...groups, ...titles]);
@@ -85,5 +93,5 @@ export class Counters {
 }
 
 function counterOf(counters: Map<string, Counter>, key: string, labels: Counter["labels"]): Counter {
-  return ensure(counters, key, () => ({ labels, tally: emptyTally(), viewers: 0 }));
+  return ensure(counters, key, () => ({ labels, tally: emptyTally(), viewers: 0, originOnly: 0 }));
 }

@@ -61,6 +61,9 @@ export function audienceMetrics({ results, groups, titles }: CounterValues): str
       by("result", results),
     ),
     ofGroups("viewers", "Open pages that have reported.", viewers),
+    ofGroups("origin_only_viewers", "Those of them that cannot use peers.", (counter) => [
+      [{}, counter.originOnly],
+    ]),
     ofGroups("visits_total", "Visits that began to report.", visits),
     ofGroups("delivered_bytes_total", "Decoded bytes, by source: origin, peers or store.", bySource),
     ofGroups("origin_bytes_total", "Bytes on the wire, by reason.", byReason),

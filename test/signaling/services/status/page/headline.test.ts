@@ -77,3 +77,9 @@ test("the saving is given net of the manifest service's downloads, also when tha
   assert.match(headline(["on"], SHARED, {}, 200), /Net saving: 40 % \(400 B\) .* after the 200 B/);
   assert.match(headline(["on"], SHARED, { outcome: "no-worse" }, 900), /Net cost: 300 B/);
 });
+
+test("a device that cannot use peers is no sign of visits from before a dry run", () => {
+  const note = (fields: ReportFields) => /before the dry run/.test(headline(["dry-run"], fields));
+  assert.equal(note({ group: "off", originBytes: { "visitor-policy": 9 } }), false);
+  assert.equal(note({ group: "off", originBytes: { "site-policy": 9 } }), true);
+});

@@ -68,7 +68,10 @@ function netSaving({ fetchedBytes, sites, selection }: AudienceStatus): string[]
 }
 
 function dryRunHeadline(totals: Totals): Headline {
-  const isMixed = totals.peerBytes > 0 || sum(totals.visits) > totals.visits["dry-run"];
+  const { visits, originBytes, peerBytes } = totals;
+  // Devices that cannot use peers are `off` during a dry run too, but for a reason of their own.
+  const earlier = visits.peers + visits.treatment + visits.control + originBytes["site-policy"];
+  const isMixed = peerBytes + earlier > 0;
   return {
     label: "Dry run",
     tone: "neutral",

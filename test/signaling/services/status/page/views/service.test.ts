@@ -1,14 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ComponentChildren, toChildArray } from "preact";
 import type { ServiceStatus } from "#signaling/monitoring/status.ts";
 import { serviceView } from "#signaling/services/status/page/views/service.ts";
-
-function textOf(view: ComponentChildren): string {
-  return toChildArray(view)
-    .map((child) => (typeof child === "object" ? textOf(child.props.children) : child))
-    .join("");
-}
+import { textOf } from "#test/support/signaling/view-text.ts";
 
 test("the service's card tells only of downloads, savings and problems that there were", () => {
   const shown = (status: Partial<ServiceStatus>): string =>

@@ -7,7 +7,10 @@ import { card, type View } from "./parts.ts";
 /** What the consoles of the open pages say. */
 export function causesView({ causes = {}, totals }: AudienceStatus): View {
   const viewersOf = (cause: string) => causes[cause as CauseName] ?? 0;
-  const found = CAUSES.filter((cause) => viewersOf(cause) > 0).map(adviceForAudience);
+  // A browser without WebRTC is no mistake, and the totals count it.
+  const found = CAUSES.filter((cause) => cause !== "no-webrtc" && viewersOf(cause) > 0).map(
+    adviceForAudience,
+  );
   const rows = rankCauses({ found })
     .sort((a, b) => viewersOf(b.cause) - viewersOf(a.cause))
     .map(({ cause, why, fix }) =>

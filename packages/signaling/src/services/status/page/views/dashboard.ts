@@ -33,7 +33,7 @@ export function dashboardView({ status, failure }: State & { type: "status" }, a
       : [
           causesView(status),
           verdictView(status),
-          totalsView(totals),
+          totalsView(status),
           historyView(status),
           reasonsView(totals),
           qualityView(totals),
@@ -45,7 +45,7 @@ export function dashboardView({ status, failure }: State & { type: "status" }, a
       "p",
       { class: "footnote" },
       `As reported by pages${processes > 1 ? ` to ${processes} server processes` : ""}. `,
-      "Visitors who refuse peers send no reports.",
+      "Visitors who refuse peers send no reports, and neither do browsers that are too old for Rivulet.",
     ),
   );
 }

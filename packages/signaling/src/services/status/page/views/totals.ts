@@ -1,15 +1,16 @@
 import { h } from "preact";
-import type { Percentiles, Totals } from "../../../../monitoring/status.ts";
+import type { AudienceStatus, Percentiles, Totals } from "../../../../monitoring/status.ts";
 import { bitrate, bytes, count, counted, duration, percent, stalledTime } from "../format.ts";
 import { connectionSuccess, offload, stalledShare, sum } from "../ratios.ts";
 import { card, stat, type View } from "./parts.ts";
 
 /** Amounts of zero are left out. A share of 0 % is a finding, and stays. */
-export function totalsView(totals: Totals): View {
+export function totalsView({ totals, causes = {} }: Pick<AudienceStatus, "totals" | "causes">): View {
   const { viewers, peerBytes, storeBytes, uploadedBytes, dials } = totals;
   const visits = sum(totals.visits);
   const originBytes = sum(totals.originBytes);
   const share = offload(totals);
+  const originOnly = (causes["no-webrtc"] ?? 0) + (causes["not-running"] ?? 0);
   const connected = `${count(Math.min(dials, totals.dialsOpened))} of ${count(dials)} opened`;
   return h(
     "dl",
@@ -17,6 +18,14 @@ export function totalsView(totals: Totals): View {
     viewers > 0
       ? stat("Viewers now", count(viewers), visits > 0 && counted(visits, "visit"))
       : visits > 0 && stat("Visits", count(visits), "No viewers now"),
+    originOnly > 0 &&
+      stat(
+        "Cannot use peers",
+        count(originOnly),
+        causes["not-running"]
+          ? `Of ${counted(viewers, "viewer")}`
+          : `Of ${counted(viewers, "viewer")}; no WebRTC`,
+      ),
     share !== undefined && stat("Offload", percent(share), peerBytes > 0 && `${bytes(peerBytes)} from peers`),
     originBytes > 0
       ? stat("From the origin", bytes(originBytes), storeBytes > 0 && `${bytes(storeBytes)} from local cache`)
