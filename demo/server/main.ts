@@ -94,7 +94,11 @@ async function drawGallery(): Promise<void> {
   if (drew) terminal.note("");
 }
 
-function banner(site: Site, { viewers, originMbit }: DemoOptions, video: OwnVideo | undefined): void {
+function banner(
+  site: Site,
+  { viewers, originMbit, devices }: DemoOptions,
+  video: OwnVideo | undefined,
+): void {
   const dim = (text: string): string => terminal.style("dim", text);
   terminal.line();
   terminal.line(`  ${terminal.style("teal", "≋")} ${terminal.style("bold", "Rivulet demo")}`);
@@ -103,8 +107,12 @@ function banner(site: Site, { viewers, originMbit }: DemoOptions, video: OwnVide
   terminal.line(`  Open       ${terminal.style("bold", terminal.style("teal", url))}`);
   if (video) terminal.line(`  Video      ${video.file?.path ?? join(video.folder, video.playlist)}`);
   terminal.line(`  Status     ${terminal.style("teal", site.statusUrl)}`);
-  if (site.deviceUrl)
+  if (devices)
     terminal.line(`  Devices    ${terminal.style("teal", site.deviceUrl)} (open it on a phone or TV)`);
+  else
+    terminal.line(
+      dim(`  Devices    ${site.deviceUrl} (the device test alone, for an HTTPS proxy or tunnel)`),
+    );
   terminal.line(dim(`  Signaling  ${site.signalUrl}`));
   terminal.line(dim(`             --origin-map ${site.originMap}`));
   terminal.line(dim(`  Policy     ${site.policyFile} (edit it, and open pages follow)`));

@@ -24,6 +24,7 @@ import { pacePerViewer } from "./viewer-bandwidth.ts";
 
 const DEFAULT_PORT = 8080;
 const DEFAULT_DEVICE_PORT = 8443;
+const DEFAULT_PROXIED_PORT = 8480;
 const DEFAULT_SIGNAL_PORT = 8787;
 /** As strict as a careful site's: no inline script or style, nothing from elsewhere. hls.js brings its worker as a blob. */
 const CSP =
@@ -46,7 +47,7 @@ export interface SiteOptions {
   readonly channel: { readonly ffmpeg: Ffmpeg | undefined } | undefined;
   /** Whether the network page gets its switch and its super peer. */
   readonly withNetwork?: boolean;
-  /** Where other devices reach the device page; undefined: they do not. */
+  /** Where other devices reach the device page; undefined: only through a proxy on this machine. */
   readonly devices?: DeviceAccess | undefined;
   /** What the video page plays; undefined: the clip. */
   readonly video?: OwnVideo | undefined;
@@ -67,8 +68,8 @@ export interface Site {
   readonly folders: Readonly<Record<DemoPage, string>>;
   readonly channel: Channel | undefined;
   readonly network: SignalingSwitch | undefined;
-  /** The device page for other devices. */
-  readonly deviceUrl: string | undefined;
+  /** The device page alone: for other devices, or without `devices` for a proxy. */
+  readonly deviceUrl: string;
   close(): Promise<void>;
 }
 
@@ -145,8 +146,8 @@ export async function startSite({
     await showPages();
     const upgrades = routeUpgrades(origin.server);
     closers.push(await serveDeviceRuns(origin, upgrades));
-    const gateway = devices && (await admitDevices(devices, origin));
-    if (gateway) closers.push(gateway.close);
+    const gateway = await admitDevices(devices, origin);
+    closers.push(gateway.close);
     const network = withNetwork ? await openSwitch(upgrades, tell) : undefined;
     if (network) closers.push(network.close);
     const openGallery = async (): Promise<void> => {
@@ -175,7 +176,7 @@ export async function startSite({
       folders,
       channel,
       network,
-      deviceUrl: gateway?.url,
+      deviceUrl: gateway.url,
       close,
     };
   } catch (error) {
@@ -201,9 +202,14 @@ async function addManifest(
   files.set(`${folder}rivulet.json`, modifiedNow(new TextEncoder().encode(built.text)));
 }
 
-async function admitDevices({ host, tls }: DeviceAccess, origin: TestOrigin): Promise<Gateway> {
-  const certificate = await (tls ? readCertificate(tls.certFile, tls.keyFile) : selfSignedCertificate(host));
+async function admitDevices(devices: DeviceAccess | undefined, origin: TestOrigin): Promise<Gateway> {
   const sitePort = Number(new URL(origin.url).port);
+  if (!devices)
+    return onPortOrFree(DEFAULT_PROXIED_PORT, (port) =>
+      openGateway({ host: "127.0.0.1", port, certificate: undefined, sitePort }),
+    );
+  const { host, tls } = devices;
+  const certificate = await (tls ? readCertificate(tls.certFile, tls.keyFile) : selfSignedCertificate(host));
   return onPortOrFree(DEFAULT_DEVICE_PORT, (port) => openGateway({ host, port, certificate, sitePort }));
 }
 

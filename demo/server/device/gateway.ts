@@ -1,6 +1,12 @@
 import { once } from "node:events";
-import { get, type IncomingMessage, type ServerResponse } from "node:http";
-import { createServer } from "node:https";
+import {
+  createServer,
+  get,
+  type IncomingMessage,
+  type RequestListener,
+  type ServerResponse,
+} from "node:http";
+import { createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, isIPv6, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { RivuletError } from "../../../packages/sdk/src/base/errors.ts";
@@ -8,30 +14,34 @@ import { RUN_PATH, SIGNAL_PATH } from "../../src/device/messages.ts";
 import { routeUpgrades } from "../upgrades.ts";
 import type { Certificate } from "./certificate.ts";
 import { forwardUpgrade } from "./forward-upgrade.ts";
+import { withHttpRedirect } from "./http-redirect.ts";
 
 /** All that the device page loads. The rest of the demo has no access control, so it stays on the loopback address. */
 const FORWARDED =
-  /^\/(device\.html|favicon\.svg|(styles|build)\/[\w-]+\.(css|js)|device\/[\w-]+\/rivulet\.json)$/;
+  /^\/(device\.html|device-frame\.js|favicon\.svg|(styles|build)\/[\w-]+\.(css|js)|device\/[\w-]+\/rivulet\.json)$/;
 
 export interface GatewayOptions {
   /** An address of this machine, or a name for one. */
   readonly host: string;
   readonly port: number;
-  readonly certificate: Certificate;
+  /** Undefined: plain HTTP, for a proxy that adds TLS. */
+  readonly certificate: Certificate | undefined;
   /** Of the demo's site, on the loopback address. */
   readonly sitePort: number;
 }
 
 export interface Gateway {
-  /** What a person types on the device. */
+  /** What a person types on the device, or gives to the proxy. */
   readonly url: string;
   close(): Promise<void>;
 }
 
-/** Serves the device page to other devices, over HTTPS. @throws RivuletError `connection-failed`. */
+/** Serves the device page to other devices. @throws RivuletError `connection-failed`. */
 export async function openGateway({ host, port, certificate, sitePort }: GatewayOptions): Promise<Gateway> {
-  const server = createServer(certificate, (request, response) => forward(request, response, sitePort));
-  const upgrades = routeUpgrades(server);
+  const serve: RequestListener = (request, response) => forward(request, response, sitePort);
+  const site = certificate ? createHttpsServer(certificate, serve) : createServer(serve);
+  const server = certificate ? withHttpRedirect(site) : site;
+  const upgrades = routeUpgrades(site);
   for (const path of [RUN_PATH, SIGNAL_PATH]) upgrades.set(path, forwardUpgrade(sitePort, path));
   const sockets = new Set<Socket>();
   server.on("connection", (socket: Socket) => {
@@ -45,7 +55,7 @@ export async function openGateway({ host, port, certificate, sitePort }: Gateway
     throw new RivuletError("connection-failed", message, { cause });
   }
   return {
-    url: `https://${isIPv6(host) ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
+    url: `${certificate ? "https" : "http"}://${isIPv6(host) ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
     async close() {
       const closed = once(server.close(), "close");
       for (const socket of sockets) socket.destroy();

@@ -91,7 +91,9 @@ function send(page: WebSocket, message: ServerMessage): void {
   page.send(JSON.stringify(message));
 }
 
-/** Any site may open a WebSocket to this machine. */
-function isSameOrigin({ headers: { origin = "", host } }: IncomingMessage): boolean {
-  return origin.replace(/^https?:\/\//, "") === host;
+/** Any site may open a WebSocket to this machine. A proxy may move `Host` to `X-Forwarded-Host`, which no page can set. */
+function isSameOrigin({ headers }: IncomingMessage): boolean {
+  const { origin = "", host, "x-forwarded-host": forwarded = "" } = headers;
+  const pageHost = origin.replace(/^https?:\/\//, "");
+  return pageHost !== "" && [host, String(forwarded).split(",")[0]].includes(pageHost);
 }

@@ -60,14 +60,15 @@ export function verdictOf(
       return {
         answer: "unknown",
         reason: "Rivulet needs HTTPS, and this page came over plain HTTP.",
-        advice: "Start the demo with --host, and open the https address that it prints.",
+        advice:
+          "Start the demo with --host and open the https address that it prints, or use an HTTPS proxy.",
       };
     case "no-server":
       return {
         answer: "unknown",
         reason: "The WebSocket to the demo server did not open, or it broke.",
         advice:
-          "Check that the demo still runs, that this device trusts its certificate, and that any proxy forwards WebSockets.",
+          "Check that the demo still runs, that this device trusts its certificate, and that any proxy forwards WebSockets and the Host header.",
       };
     case "refused":
       return {

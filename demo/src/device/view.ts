@@ -8,9 +8,6 @@ import { HEADLINES, type Verdict } from "./verdict.ts";
 export function showTest(): void {
   pageElement("#no-script").remove();
   pageElement("#results").removeAttribute("hidden");
-  setText(pageElement("#browser"), navigator.userAgent);
-  // The other pages work only on the computer that runs the demo.
-  if (!/^(127\.0\.0\.1|(.+\.)?localhost)$/.test(location.hostname)) pageElement(".site-head nav").remove();
 }
 
 export function showVerdict(direction: Direction, { answer, reason, advice = "" }: Verdict): void {

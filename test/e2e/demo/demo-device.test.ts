@@ -29,7 +29,8 @@ describe("the demo's device page", () => {
   it("tells a phone, through --host, that both directions work and that uploads are off by default", async (t) => {
     const page = await newPage(t);
     await page.emulate(KnownDevices["iPhone 15"]);
-    const text = await testDevice(page, site.deviceUrl ?? "");
+    const text = await testDevice(page, site.deviceUrl.replace("https:", "http:"));
+    assert.equal(page.url(), `${site.deviceUrl}/`);
     assert.match(text, /Download from peers Yes This browser received 524 kB/);
     assert.match(
       text,
@@ -61,6 +62,45 @@ describe("the demo's device page", () => {
     const text = await page.$eval("main", (main) => main.innerText);
     assert.match(text, /has not started.*too old/s);
     assert.doesNotMatch(text, /Upload to peers/);
+  });
+
+  fullTest("says no where its script does not parse, but not where that fails to load", async (t) => {
+    const verdict = async () => {
+      const page = await newPage(t);
+      await page.goto(url);
+      // biome-ignore lint/performance/useDomNodeTextContent: only visible text counts
+      return page.$eval("main", (main) => main.innerText.replace(/\s+/g, " "));
+    };
+    t.after(() =>
+      [site.origin.files, site.origin.faults].map((changes) => changes.delete("/build/device.js")),
+    );
+    site.origin.files.set("/build/device.js", Buffer.from("a ?!= b"));
+    assert.match(await verdict(), /Download and upload No This browser is too old.*Chrome\/\d+/);
+    site.origin.faults.set("/build/device.js", { status: 404 });
+    assert.match(await verdict(), /Download and upload Not tested The test's script did not load/);
+  });
+
+  fullTest("shows its verdicts on a TV's screen, and works with arrow keys and OK", async (t) => {
+    const page = await newPage(t);
+    const focused = () => page.evaluate("document.activeElement.textContent");
+    // The longest verdicts.
+    await testDevice(page, url, "navigator.globalPrivacyControl = true");
+    for (const height of [1080, 720]) {
+      await page.setViewport({ width: (height * 16) / 9, height });
+      const { bottom } = await page.$eval(".verdicts", (verdicts) =>
+        verdicts.getBoundingClientRect().toJSON(),
+      );
+      assert.ok(bottom < 0.95 * height, `they end at ${bottom} of ${height} px`);
+    }
+    assert.equal(await focused(), "Test again");
+    await page.keyboard.press("ArrowLeft");
+    assert.equal(await focused(), "Status");
+    await page.keyboard.press("ArrowRight");
+    await page.keyboard.press("ArrowDown");
+    await page.waitForFunction("scrollY > 0");
+    const entries = await page.evaluate("history.length");
+    await Promise.all([page.waitForNavigation(), page.keyboard.press("Enter")]);
+    assert.deepEqual([page.url(), await page.evaluate("history.length")], [url, entries]);
   });
 
   fullTest("tries both directions despite Global Privacy Control, and says that both are off", async (t) => {
