@@ -14,7 +14,7 @@ const WASM_BYTES = FILES[WASM]?.length ?? 0;
 /** Those of docs/site.md. An `async` tag has run or failed by the `load` event. */
 const TWO_LINES = `
 if (!window.Rivulet && document.readyState !== "complete") await new Promise((done) => addEventListener("load", done));
-await window.Rivulet?.controlled;`;
+if (window.Rivulet) await Rivulet.controlled;`;
 
 /** `load` starts the Web Worker, which requests the wasm. */
 const pageOf = (base: string) => `${HEAD}<script type="module">

@@ -78,7 +78,7 @@ async function register({ container, url, mayStore, startedMedia }: ServiceWorke
 function siteWorkerStays(scriptUrl: string): false {
   const { pathname } = new URL(scriptUrl);
   return fail(
-    `The site's own Service Worker ${pathname} stays active, so Rivulet runs without one. To use both, begin ${pathname} with importScripts("/rivulet-sw.js") and set data-worker="${pathname}".`,
+    `The site's own Service Worker ${pathname} stays active, so Rivulet runs without one. To use both, begin ${pathname} with try { importScripts("/rivulet-sw.js"); } catch (error) {} and set data-worker="${pathname}".`,
   );
 }
 

@@ -248,7 +248,7 @@ export const MISTAKES: readonly Mistake[] = [
   {
     name: "a player with an engine of its own",
     html: VIDEO + RIVULET + ADAPTER + OWN_ENGINE.replace("CONFIG", "{}"),
-    says: /none of Rivulet's adapters.* give it (rivuletHls\(\))/,
+    says: /none of Rivulet's adapters.* give it (\(window\.rivuletHls .*?\}\))/,
     never: /window.Hls/,
     cause: "unknown-player",
     fixed: (config) => ({ html: VIDEO + RIVULET + ADAPTER + OWN_ENGINE.replace("CONFIG", config) }),

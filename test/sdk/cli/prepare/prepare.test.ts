@@ -136,14 +136,12 @@ test("a site's own Service Worker is noticed, and the tag names it once it impor
     ],
   ] as const;
   for (const [name, files] of casesOf(sites, 2)) {
-    const folder = plant(t, { ...SITE, ...files, [name]: '// importScripts("/rivulet-sw.js");' });
+    const line = 'try { importScripts("/rivulet-sw.js"); } catch (error) { console.warn(error); }';
+    const folder = plant(t, { ...SITE, ...files, [name]: `// ${line}` });
     const { stderr } = await prepare(folder);
-    assert.ok(
-      stderr.endsWith(`to ${name}, and run this again:\n  importScripts("/rivulet-sw.js");\n`),
-      stderr,
-    );
+    assert.ok(stderr.endsWith(`to ${name}, and run this again:\n  ${line}\n`), stderr);
     assert.doesNotMatch(read(folder, "index.html"), /data-worker/);
-    writeFileSync(join(folder, name), 'importScripts("/rivulet-sw.js");');
+    writeFileSync(join(folder, name), line);
     assert.equal((await prepare(folder)).stderr, "");
     assert.ok(read(folder, "docs/b.htm").includes(`data-worker="/${name}"`));
   }

@@ -1,4 +1,5 @@
 import { parseUrl } from "../../platform/urls.ts";
+import { importLine } from "../import-line.ts";
 import { type Found, fail, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import type { HttpResponse } from "./http-client.ts";
 import { ownWorkersOf, stalePrecache } from "./own-worker.ts";
@@ -23,7 +24,7 @@ export async function checkServiceWorker(
     other &&
       warning(
         `The page's scripts name the Service Worker ${other.pathname}, and data-worker does not. A page can have only one.`,
-        `Begin that script with importScripts("${url?.pathname ?? "/rivulet-sw.js"}"), and set data-worker="${other.pathname}".`,
+        `Set data-worker="${other.pathname}", and begin that script with: ${importLine(url?.pathname ?? "/rivulet-sw.js")}`,
       ),
   ];
   const none = skipped("No data-worker: only data-rivulet, players and rivulet.fetch use peers.");
@@ -51,7 +52,7 @@ export async function checkServiceWorker(
   // The fragment by which it recognizes the engine's requests survives bundling.
   const isRivulet = /["'`]#rivulet["'`]/.test(code);
   if (!isRivulet && imported === undefined)
-    fail(`${url} does not include Rivulet.`, 'Begin it with importScripts("/rivulet-sw.js").');
+    fail(`${url} does not include Rivulet.`, `Begin it with: ${importLine("/rivulet-sw.js")}`);
   const script = isRivulet
     ? response
     : await loadScript(setup, urlIn({ ...setup, base: url.href }, imported ?? ""), { what, mode: "no-cors" });

@@ -1,6 +1,7 @@
 import { formatBytes } from "../../base/bytes.ts";
 import { counted, someOf } from "../../base/names.ts";
 import { decoded } from "../../content/url-path.ts";
+import { importLine } from "../import-line.ts";
 import type { BuiltManifest } from "../manifest-builder.ts";
 import { omissions } from "../manifest-report.ts";
 import { type ForeignFile, foreignAmong } from "./file-hosts.ts";
@@ -131,6 +132,6 @@ function workerNotes(path: string, root: string | undefined): string[] {
   const folder = root ?? "../".repeat(name.split("/").length - 1);
   return [
     `The site has its own Service Worker, so Rivulet's is off. Add this first line to ${name}, and run this again:`,
-    `  importScripts("${folder}rivulet-sw.js");`,
+    `  ${importLine(`${folder}rivulet-sw.js`)}`,
   ];
 }

@@ -60,7 +60,10 @@ export function inspectPlayer({ video, page }: Symptoms): Advice | undefined {
   if (hlsAt === undefined) return adapterTooEarly(library, "rivulet-hls.js");
   const advice = playerTooEarly(delayOf(document.querySelector('script[src*="rivulet-hls"]')));
   if (requests.some(({ startTime }) => startTime < hlsAt)) return advice;
-  return { ...advice, fix: `${advice.fix} If the player has its own copy of hls.js, pass it rivuletHls().` };
+  return {
+    ...advice,
+    fix: `${advice.fix} If the player has its own copy of hls.js, pass it (window.rivuletHls ? rivuletHls() : {}).`,
+  };
 }
 
 /** Undefined for a library that sets no global, as in a bundle. */

@@ -57,7 +57,7 @@ export function unknownPlayer(): Advice {
   return {
     cause: "unknown-player",
     why: "The video's player is connected to none of Rivulet's adapters.",
-    fix: "If it can use hls.js, give it rivuletHls() as its hls.js configuration. Shaka Player, dash.js and Video.js 8 have adapters too; see docs/players.md.",
+    fix: "If it can use hls.js, give it (window.rivuletHls ? rivuletHls() : {}) as its hls.js configuration. Shaka Player, dash.js and Video.js 8 have adapters too; see docs/players.md.",
   };
 }
 
