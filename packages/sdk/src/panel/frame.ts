@@ -75,7 +75,8 @@ const STYLES = `
   all: initial !important;
   position: fixed !important;
   z-index: 2147483647 !important;
-  inset: auto var(--rivulet-panel-right, 12px) var(--rivulet-panel-bottom, 12px) auto !important;
+  right: var(--rivulet-panel-right, 12px) !important;
+  bottom: var(--rivulet-panel-bottom, 12px) !important;
   width: min(29em, 100% - 24px) !important;
 }
 aside {
@@ -147,7 +148,7 @@ th div { display: flex; }
 th span { overflow: hidden; text-overflow: ellipsis; }
 textarea { box-sizing: border-box; width: 100%; height: 8em; }
 @media (max-width: 480px) {
-  :host { inset: auto 0 var(--rivulet-panel-bottom, 0) !important; width: auto !important; }
+  :host { right: 0 !important; bottom: var(--rivulet-panel-bottom, 0) !important; left: 0 !important; width: auto !important; }
   aside { max-height: 75vh; border-radius: 12px 12px 0 0; font-size: .75em; }
 }
 @media (prefers-reduced-motion: reduce) { .bar i { transition: none; } }

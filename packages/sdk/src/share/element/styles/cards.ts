@@ -111,17 +111,19 @@ export const CARDS = `
 }
 
 .opening {
-  padding-block: 96px;
+  padding-block-start: 96px;
+  padding-block-end: 96px;
   text-align: center;
 }
 
 .troubles {
   display: grid;
   gap: 12px;
+  margin-block-end: 20px;
 }
 
-.troubles:not(.staging-column *) {
-  margin-block-end: 20px;
+.staging-column .troubles {
+  margin-block-end: 0;
 }
 
 .troubles:empty {
@@ -156,6 +158,7 @@ export const CARDS = `
 }
 
 .trouble .button {
-  margin-block: -6px;
+  margin-block-start: -6px;
+  margin-block-end: -6px;
 }
 `;

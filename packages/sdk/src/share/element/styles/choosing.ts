@@ -35,9 +35,9 @@ export const CHOOSING = `
   gap: 18px;
   min-block-size: clamp(272px, 40 * var(--_percent), 400px);
   padding: 32px 20px;
-  border: 2px dashed color-mix(in srgb, var(--_accent) 45%, var(--_line));
+  border: 2px dashed var(--_drop-line);
   border-radius: var(--_radius);
-  background: color-mix(in srgb, var(--_calm-back) 45%, var(--_surface));
+  background: var(--_drop-back);
   text-align: center;
 }
 
@@ -147,7 +147,8 @@ export const CHOOSING = `
 
 .full .buttons .button {
   flex: 1 1 auto;
-  padding-inline: 11px;
+  padding-inline-start: 11px;
+  padding-inline-end: 11px;
 }
 
 .full > .primary {

@@ -39,7 +39,7 @@ export const CONTROLS = `
 }
 
 .button.primary:hover {
-  background: color-mix(in srgb, var(--_accent) 88%, var(--_ink));
+  background: var(--_accent-hover);
 }
 
 .button.quiet,
@@ -186,7 +186,8 @@ progress::-moz-progress-bar {
 }
 
 .question p {
-  margin-block: 8px 20px;
+  margin-block-start: 8px;
+  margin-block-end: 20px;
   color: var(--_muted);
 }
 

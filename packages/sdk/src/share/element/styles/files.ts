@@ -28,8 +28,10 @@ export const FILES = `
 /* Below the line rather than in it: nothing moves when it comes and goes. */
 .file-row progress {
   position: absolute;
-  inset-inline: 30px 0;
-  inset-block-end: 2px;
+  right: 0;
+  bottom: 2px;
+  left: 0;
+  margin-inline-start: 30px;
   inline-size: auto;
   block-size: 3px;
 }
@@ -46,7 +48,8 @@ export const FILES = `
 
 .row-end .button {
   margin-inline-end: -10px;
-  padding-inline: 10px;
+  padding-inline-start: 10px;
+  padding-inline-end: 10px;
   color: var(--_accent);
 }
 
@@ -103,20 +106,22 @@ export const FILES = `
   inline-size: 16px;
   block-size: 16px;
   color: var(--_muted);
-  transition: rotate 0.15s;
+  transition: transform 0.15s;
 }
 
 .fold[aria-expanded="true"] > .icon {
-  rotate: 90deg;
+  transform: rotate(90deg);
 }
 
 .fold[aria-expanded="false"] > .icon:dir(rtl) {
-  rotate: 180deg;
+  transform: rotate(180deg);
 }
 
 .file-list .more .button {
-  margin-block: 4px;
-  padding-inline: 8px;
+  margin-block-start: 4px;
+  margin-block-end: 4px;
+  padding-inline-start: 8px;
+  padding-inline-end: 8px;
   color: var(--_accent);
 }
 

@@ -2,7 +2,10 @@
 export const PICTURES = `
 .veil {
   position: absolute;
-  inset: 0;
+  top: 0;
+  right: 0;
+  bottom: 0;
+  left: 0;
   display: none;
   pointer-events: none;
 }

@@ -15,6 +15,27 @@ function colours(defaultOf: (light: string, dark: string) => string): string {
   ).join("\n");
 }
 
+/** Each derived colour: its name, what it is mixed of, and what stands in for it without `color-mix`, as on TVs. */
+const TINTS = [
+  ["sunken", "var(--_ink) 7%, var(--_surface)", "#8882"],
+  ["field-line", "var(--_muted) 78%, var(--_surface)", "var(--_muted)"],
+  ["accent-hover", "var(--_accent) 88%, var(--_ink)", "var(--_accent)"],
+  ["calm-back", "var(--_accent) 8%, var(--_surface)", "var(--_surface)"],
+  ["calm-line", "var(--_accent) 28%, var(--_surface)", "var(--_line)"],
+  ["drop-back", "var(--_calm-back) 45%, var(--_surface)", "var(--_surface)"],
+  ["drop-line", "var(--_accent) 45%, var(--_line)", "var(--_line)"],
+  ["bad-back", "var(--_danger) 8%, var(--_surface)", "var(--_surface)"],
+  ["bad-line", "var(--_danger) 40%, var(--_surface)", "var(--_danger)"],
+  ["warn-back", "#de8a2d 12%, var(--_surface)", "var(--_surface)"],
+  ["warn-line", "#de8a2d 50%, var(--_surface)", "#de8a2d"],
+] as const;
+
+function tints(isMixed: boolean): string {
+  return TINTS.map(
+    ([name, mix, plain]) => `--_${name}: ${isMixed ? `color-mix(in srgb, ${mix})` : plain};`,
+  ).join("\n");
+}
+
 /**
  * Colours and resets. The defaults follow the page's `color-scheme`, so that the element is dark only on a dark page. Fonts
  * are inherited. Other sizes are in px, because many sites redefine the rem.
@@ -40,19 +61,13 @@ export const THEME = `
   ${colours((light) => light)}
   --_radius: var(--rivulet-radius, 14px);
   --_percent: 1vw;
-  --_sunken: color-mix(in srgb, var(--_ink) 7%, var(--_surface));
-  --_field-line: color-mix(in srgb, var(--_muted) 78%, var(--_surface));
-  --_calm-back: color-mix(in srgb, var(--_accent) 8%, var(--_surface));
-  --_calm-line: color-mix(in srgb, var(--_accent) 28%, var(--_surface));
-  --_bad-back: color-mix(in srgb, var(--_danger) 8%, var(--_surface));
-  --_bad-line: color-mix(in srgb, var(--_danger) 40%, var(--_surface));
-  --_warn-back: color-mix(in srgb, #de8a2d 12%, var(--_surface));
-  --_warn-line: color-mix(in srgb, #de8a2d 50%, var(--_surface));
+  ${tints(false)}
   --_shadow: 0 1px 2px rgb(0 0 0 / 6%), 0 10px 30px -12px rgb(0 0 0 / 18%);
   position: relative;
   inline-size: 100%;
   max-inline-size: 1152px;
-  margin-inline: auto;
+  margin-inline-start: auto;
+  margin-inline-end: auto;
   container-type: inline-size;
   contain-intrinsic-inline-size: 600px;
   line-height: 1.5;
@@ -63,6 +78,12 @@ export const THEME = `
 @supports (width: 1cqi) {
   .root {
     --_percent: 1cqi;
+  }
+}
+
+@supports (color: color-mix(in srgb, red, red)) {
+  .root {
+    ${tints(true)}
   }
 }
 

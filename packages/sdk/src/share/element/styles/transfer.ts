@@ -4,7 +4,8 @@ export const TRANSFER = `
   display: grid;
   gap: 20px;
   max-inline-size: 640px;
-  margin-inline: auto;
+  margin-inline-start: auto;
+  margin-inline-end: auto;
 }
 
 .share-open {
@@ -117,7 +118,8 @@ export const TRANSFER = `
 
 .state progress {
   block-size: 10px;
-  margin-block: 5px;
+  margin-block-start: 5px;
+  margin-block-end: 5px;
 }
 
 .state .buttons {
@@ -194,7 +196,8 @@ export const TRANSFER = `
 
 .alone .state {
   justify-items: center;
-  padding-block: clamp(32px, 6 * var(--_percent), 52px);
+  padding-block-start: clamp(32px, 6 * var(--_percent), 52px);
+  padding-block-end: clamp(32px, 6 * var(--_percent), 52px);
   text-align: center;
 }
 
