@@ -25,6 +25,7 @@ export async function fetchAll(
     readonly mayRetry?: boolean;
     readonly start?: number;
     readonly end?: number;
+    readonly isWholeFile?: boolean;
     readonly signal?: AbortSignal;
     readonly onBytes?: () => void;
   },
@@ -39,6 +40,7 @@ export async function fetchAll(
       mayRetry: () => request.mayRetry ?? true,
       start: request.start ?? 0,
       end: request.end,
+      isWholeFile: request.isWholeFile ?? false,
       signal: request.signal ?? new AbortController().signal,
       onAnswer: ({ kind }) => {
         assert.equal(parts.length, 0, "The answer comes before its bytes.");

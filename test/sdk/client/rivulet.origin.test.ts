@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { MIB } from "#sdk/base/bytes.ts";
+import { seededRandom } from "#sdk/base/random.ts";
+import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { openVirtualSite } from "#test/support/client/virtual-site.ts";
 import { fullTest, isFull } from "#test/support/full.ts";
@@ -170,4 +172,19 @@ test("a stalled request that the page gives up does not hold up its next one", a
   abort.abort();
   await stalled;
   assert.ok(isSame(await bytesIn(await next), VIDEO));
+});
+
+test("where Range needs a preflight, another origin gets the page's own range, and then no range for the rest", async (t) => {
+  const site = await openVirtualSite(t);
+  const options = { random: seededRandom(1), page: "https://site.example", preflightsRanges: () => true };
+  const { rivulet } = site.visit({ environment: { origin: () => new FetchOrigin(options) } });
+  await rivulet.ready;
+  const range = `bytes=0-${2 * PIECE_BYTES - 1}`;
+  await bytesIn(await rivulet.fetch("/video.bin", { headers: { range } }));
+  await waitFor(() => rivulet.stats.originBytes > 0);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
+  assert.deepEqual(
+    site.origin.log.requests("/video.bin").map((request) => request.range),
+    [range, undefined],
+  );
 });

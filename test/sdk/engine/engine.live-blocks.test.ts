@@ -18,6 +18,7 @@ function viewer({
   playsAlong = true,
   uploads = true,
   peersFirstMs = 0,
+  isWholeOnly = false,
   options = {} as Partial<EngineOptions>,
 } = {}) {
   const live = liveContent(1);
@@ -41,7 +42,7 @@ function viewer({
       turnsMs: second,
       peersFirstMs,
     };
-    stage.want({ content, resource, end: pieces * CHUNK, playing: true }, deadline);
+    stage.want({ content, resource, end: pieces * CHUNK, playing: true, isWholeOnly }, deadline);
     for (let atMs = 0; atMs <= FALLBACK_MS; atMs += 10) {
       for (; seen < stage.effects.length; seen++)
         for (const { fetch, first, count, reason } of of(
@@ -136,6 +137,34 @@ test("an origin that has ignored a range gets one request for each later segment
     of(stage.effects, "fetch-origin").map(({ whole }) => whole),
     [false, true],
   );
+});
+
+test("a viewer who may send no range fetches the whole segment for a block that nobody has taken, and promises all of it", () => {
+  const { stage, play } = viewer({ isWholeOnly: true });
+  const blocks = play(PIECES, (ms) => {
+    if (ms === 0) stage.receives(A, { type: "expecting", handle: 1, request: 0, piece: 1 });
+  });
+  assert.deepEqual(
+    of(stage.effects, "fetch-origin").map(({ whole }) => whole),
+    [true],
+  );
+  assert.ok(blocks.every(({ atMs }) => atMs <= 500));
+  assert.deepEqual(sent(stage.effects, "fetching")[0]?.runs, [{ first: 1, count: PIECES }]);
+});
+
+test("such a viewer, who cannot cancel, starts each request after a random delay, so that two do not collide for ever", () => {
+  const { stage, live } = viewer();
+  const delays = Array.from({ length: 3 }, () => {
+    const want = { content: live.content, resource: stage.publish(live, 1), end: CHUNK, playing: true };
+    let effects = stage.want({ ...want, isWholeOnly: true }, { turnsMs: second });
+    let ms = 0;
+    for (; of(effects, "fetch-origin").length === 0; ms += 10) effects = stage.wait(10);
+    const [{ fetch = 0, first = 0 } = {}] = of(effects, "fetch-origin");
+    stage.originBrings(fetch, [first], live);
+    stage.input({ type: "origin-done", fetch });
+    return ms;
+  });
+  assert.ok(new Set(delays).size > 1 && Math.max(...delays) <= 260, `${delays}`);
 });
 
 test("a seeder fetches all of it immediately", () => {

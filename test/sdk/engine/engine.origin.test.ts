@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { parseDialId } from "#sdk/base/ids.ts";
+import { second } from "#sdk/base/time.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import type { Effect } from "#sdk/engine/io.ts";
 import type { RequestFrame } from "#sdk/protocol/frames/request.ts";
@@ -452,6 +453,51 @@ test("an origin that ignores Range gets one request for the whole resource, what
   stage.want({ start: 12 * CHUNK }, { firstByteMs: 0 });
   assert.equal(of(stage.effects, "fetch-origin").length, 2);
 });
+
+test("a want that allows no range gets one request for the whole resource, which a peer's offer does not cancel", () => {
+  const big = simContent(6, [4 * MIB]);
+  const stage = new Stage();
+  stage.input({ type: "tracker", tracker: { state: "down" } });
+  stage.add(big, [0, 1, 2, 10]);
+  stage.want({ content: big.content, end: 4 * MIB, isWholeOnly: true }, { firstByteMs: 60_000 });
+  stage.meet(A, { content: big, have: Array.from({ length: 64 }, (_, piece) => piece) });
+  stage.wait(second);
+  assert.deepEqual(
+    of(stage.effects, "fetch-origin").map(({ whole }) => whole),
+    [true],
+  );
+  assert.deepEqual(of(stage.effects, "cancel-origin"), []);
+});
+
+test("beside such a want, the page's own range is requested as a range", () => {
+  const stage = new Stage();
+  stage.add(CONTENT);
+  stage.meet(A, { have: ALL });
+  stage.want({ isWholeOnly: true }, { firstByteMs: 60_000 });
+  stage.want({ start: 18 * CHUNK }, { firstByteMs: -60_000 });
+  assert.deepEqual(of([...stage.effects, ...stage.wait(100)], "fetch-origin")[0]?.whole, false);
+});
+
+for (const reorderMs of [10 * second, 0])
+  test(`a segment ${reorderMs ? "that is needed whole" : "that plays while it loads"} and allows no range falls back in time for all of it, although only its end is missing`, () => {
+    const fallbackMs = (isWholeOnly: boolean) => {
+      const stage = new Stage();
+      stage.add(CONTENT, ALL.slice(0, -1));
+      stage.meet(A, { have: ALL });
+      // The origin needs 1 s for the segment.
+      stage.want(
+        { playing: true, isWholeOnly },
+        { firstByteMs: second, minBytesPerSecond: 20 * CHUNK, reorderMs },
+      );
+      let ms = 0;
+      for (; of(stage.effects, "fetch-origin").length === 0; ms += 50) stage.wait(50);
+      return ms;
+    };
+    assert.ok(
+      fallbackMs(true) <= second && fallbackMs(false) > 1.5 * second,
+      `${[true, false].map(fallbackMs)}`,
+    );
+  });
 
 for (const responseMs of [undefined, 15, 150])
   test(`a file's second range waits until the origin has shown that it accepts ranges (response time ${responseMs ?? "unknown"})`, () => {

@@ -197,3 +197,43 @@ test("a request that may not be repeated has no timeout", () =>
     },
     { stallTimeoutMs: 1 },
   ));
+
+const OTHER_PAGE = "https://site.example";
+
+for (const [given, isWholeFile, sendsRanges] of [
+  [{ page: OTHER_PAGE, preflightsRanges: () => true }, true, false],
+  [{ page: OTHER_PAGE, preflightsRanges: () => true }, false, true],
+  [{ page: OTHER_PAGE, preflightsRanges: () => false }, true, true],
+] as const)
+  test(`another origin gets ${sendsRanges ? "ranges" : "no range, even after an interruption,"} if they ${given.preflightsRanges() ? "need a" : "need no"} preflight and the page sent ${isWholeFile ? "none" : "one"}`, () =>
+    withOrigin(async ({ origin, server, url }) => {
+      server.faults.set(PATH, { cutAfterBytes: 65_536, times: 1 });
+      const found = await fetchAll(origin, { url, start: 1000, end: 150_000, isWholeFile });
+      assertBytes(found, sendsRanges ? 1000 : 0, sendsRanges ? 150_000 : FILE.length);
+      assert.deepEqual(
+        server.log.requests().map(({ range }) => range !== undefined),
+        [sendsRanges, sendsRanges],
+      );
+    }, given));
+
+for (const redirects of [true, false])
+  test(`where ranges need a preflight, the page's own origin gets ${redirects ? "one that fails if it redirects to a CDN" : "them again after one has failed"}`, () =>
+    withOrigin(async ({ server, url }) => {
+      const hadRange: boolean[] = [];
+      const origin = new FetchOrigin({
+        random,
+        page: server.url,
+        preflightsRanges: () => true,
+        async fetch(to, init) {
+          hadRange.push(new Headers(init.headers).has("range"));
+          if (hadRange.length === 1) throw new TypeError("Failed to fetch");
+          return Object.defineProperty(await fetch(to, init), "type", {
+            value: redirects ? "cors" : "basic",
+          });
+        },
+      });
+      const request = { url, start: 1000, end: 2000, isWholeFile: true, mayRetry: false };
+      assertBytes(await fetchAll(origin, request), 0, FILE.length);
+      await fetchAll(origin, request);
+      assert.deepEqual(hadRange, [true, false, !redirects]);
+    }));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { OriginHeads, Validation } from "#sdk/site/service-worker/validation.ts";
+import { CHROMIUM_87, playBrowser } from "../../../support/platform/played-browser.ts";
 import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
 const SIZE = VIDEO_BYTES.length;
@@ -77,4 +78,22 @@ test("the store's file counts for a mirror, without what the page's own host has
   heads.record({ ...listed, url: listed.listedUrl }, new Headers({ "cache-control": "max-age=600" }), said);
   const { isListed, isCached, isConfirmed, headers } = heads.get(listed) ?? assert.fail();
   assert.deepEqual([isListed, isCached, isConfirmed, headers], [true, false, false, []]);
+});
+
+test("where Range needs a preflight, a file is validated by HEAD, and a player keeps its own requests", async (t) => {
+  playBrowser(t, CHROMIUM_87);
+  const { validation, sent } = stage(t);
+  const answer = new Response(null, { headers: { "content-length": `${SIZE}` } });
+  const methods: unknown[] = [];
+  const fetch = t.mock.method(globalThis, "fetch", async (_: string, { method, headers }: RequestInit) => {
+    methods.push(method);
+    sent.push([...new Headers(headers).keys()]);
+    return answer;
+  });
+  assert.equal(await validation.admit(), "unlisted");
+  assert.ok((await validation.probe()) instanceof Headers);
+  validation.early();
+  await validation.fetch({ range: "bytes=5-" });
+  fetch.mock.restore();
+  assert.deepEqual([methods, sent.flat(), validation.ignoresRanges], [["HEAD", "HEAD", "GET"], [], true]);
 });

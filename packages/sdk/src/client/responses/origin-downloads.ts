@@ -129,6 +129,11 @@ export class OriginDownloads {
     if (isFile && !this.#of(resource).some(({ isWhole }) => isWhole)) void this.#compression.probe(resource);
   }
 
+  /** Whether no range of a file is requested, unless the page's own request has one. */
+  avoidsRanges(url: string): boolean {
+    return this.#parts.origin.needsPreflight?.(url) === true;
+  }
+
   /** True while a page's own request for the resource has no response yet. */
   awaitsResponse(resource: number): boolean {
     return this.#of(resource).some(({ isOwn, hasResponded }) => isOwn && !hasResponded);
@@ -237,6 +242,7 @@ export class OriginDownloads {
       ...target,
       start,
       end: download.isWhole ? undefined : end,
+      isWholeFile: requests.of(resource).every((one) => one.isWholeFile),
       // Retry only a failure that Rivulet caused and can no longer pass to the page. Players have their own retry policy.
       mayRetry: () =>
         !isOwn &&

@@ -116,6 +116,7 @@ export class Responder {
     const segment = playback && this.#segments.next(bandwidth(playback), { ...playback, lengthBytes }, since);
     const took = () => isSegment(request) && segment?.took(environment.now() - since, deliveredBytes);
     const isMedia = /^(audio|video)\//.test(manifest.resource(resource).mediaType ?? "");
+    const isWholeFile = plan.status === 200 || request.isRest === true;
     const opened = new PageRequest({
       ...wanted,
       requests,
@@ -135,7 +136,8 @@ export class Responder {
           deadline: segment?.facts ?? this.#fileDeadlines.next(since, request.rates),
           playing: playback !== undefined,
           isStreamed: caller !== "page" && isMedia && !isSegment(request),
-          isWholeFile: plan.status === 200 || request.isRest === true,
+          isWholeFile,
+          isWholeOnly: isWholeFile && this.#parts.origin.avoidsRanges(request.url),
           windowMs: playback?.live && liveWindowMs(playback),
           signal,
           input: engine.input,

@@ -109,6 +109,7 @@ interface WantStreamParts {
   /** See `Want`. */
   readonly isStreamed?: boolean;
   readonly isWholeFile?: boolean;
+  readonly isWholeOnly?: boolean;
   readonly windowMs?: number | false | undefined;
   /** Aborting it ends the stream with its reason. */
   readonly signal: AbortSignal | undefined;
@@ -186,6 +187,7 @@ export class WantStream {
       playing,
       isStreamed,
       isWholeFile,
+      isWholeOnly,
       windowMs,
       streams,
       input,
@@ -201,6 +203,7 @@ export class WantStream {
         ...wanted,
         ...(isStreamed && { isStreamed }),
         ...(isWholeFile && { isWholeFile }),
+        ...(isWholeOnly && { isWholeOnly }),
         ...(windowMs && { windowMs }),
       },
     });

@@ -68,7 +68,8 @@ function drawTurns(
   const provenBytesPerSecond = uplink.provenBytesPerSecond(MIN_COPIES * streamBytesPerSecond);
   const bytesPerSecond = uploadAllowed ? Math.min(provenBytesPerSecond, state.uploadBytesPerSecond) : 0;
   const uploadMs = isSplit ? (bytes * second) / bytesPerSecond : 0;
-  const backoffMs = open.turnBackoffMs ?? 0;
+  // A whole segment's request is never cancelled for a peer's, which would start the backoff.
+  const backoffMs = want.isWholeOnly ? random.next() * MAX_BACKOFF_MS : (open.turnBackoffMs ?? 0);
   const { expected, origin } = open.transfer;
   const turnsMs = blockTurnsMs(
     want.deadline,
@@ -77,7 +78,7 @@ function drawTurns(
       uploadMs,
       isLarge,
       isFar: arePeersFar(state),
-      isWholeOnly: origin.ignoresRanges,
+      isWholeOnly: want.isWholeOnly || origin.ignoresRanges,
       backoffMs,
     },
     random,
@@ -124,10 +125,10 @@ export function onSegmentPiece(
  */
 export function isOutOfTurn(
   { geometry, expected }: ContentTransfer,
-  { first }: OriginRun,
+  { needed }: OriginRun,
   now: number,
 ): boolean {
-  return geometry.isBroadcast && now < expected.until(blockOf(geometry, first));
+  return geometry.isBroadcast && now < expected.until(blockOf(geometry, needed));
 }
 
 /** A shorter wait says nothing about the peers: their own origin request may not have been answered yet. */
@@ -141,16 +142,16 @@ export function onSegmentFallback(
 ): void {
   const { now, peers } = state;
   const { content, geometry, wants, availability, expected } = open.transfer;
-  const { resource, first, takenOver, isEarly, isUnpromised, reason } = run;
+  const { resource, needed, takenOver, isEarly, isUnpromised, reason } = run;
   if (!isUnpromised) for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
   if (isEarly) return;
   if (reason === "deadline" || reason === "takeover") open.fellBackAt = now;
   const waited = wants.ofResource(resource).find(({ since }) => now >= since + MIN_PROMISE_MS);
-  if (!waited || availability.of(first) > 0 || isRush(audienceOf(state, open))) return;
-  const promisedBy = expected.promisedBy(blockOf(geometry, first));
+  if (!waited || availability.of(needed) > 0 || isRush(audienceOf(state, open))) return;
+  const promisedBy = expected.promisedBy(blockOf(geometry, needed));
   for (const peer of peers.values()) {
-    const isFetching = peer.remote(content)?.fetching?.runs.some((one) => inRun(one, first));
-    const hasPromised = promisedBy?.has(peer.id) || isFetching || (takenOver && peer.wants(content, first));
+    const isFetching = peer.remote(content)?.fetching?.runs.some((one) => inRun(one, needed));
+    const hasPromised = promisedBy?.has(peer.id) || isFetching || (takenOver && peer.wants(content, needed));
     if (hasPromised && peer.mayPromise(now)) peer.promises.broke(waited.since, now);
   }
 }

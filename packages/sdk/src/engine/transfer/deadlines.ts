@@ -93,6 +93,8 @@ export interface DueWindow {
   readonly peersFirstMs?: number | undefined;
   readonly isOriginFirst?: boolean | undefined;
   readonly coalesceMs?: number | undefined;
+  /** A player's segment of which no range may be requested; see `Want.isWholeOnly`. */
+  readonly isWholeOnly?: boolean | undefined;
   /** `prefetch`: not requested by the page yet, and never fetched from the origin. */
   readonly kind: "file" | "playing" | "prefetch";
   /** Set for a file that the origin compresses; see compressed-origin.ts. */
@@ -174,6 +176,7 @@ export function duePieces(
       peersFirstMs,
       isOriginFirst,
       coalesceMs,
+      isWholeOnly: want.playing && want.isWholeOnly,
       ...(stream && { stream }),
     };
     // Pieces from the front save nothing once the stream starts.
@@ -209,7 +212,8 @@ export type OriginOrder = "first" | "next" | "last";
 
 /**
  * For each piece, the latest start of an origin request that still completes its window in time if peers send nothing
- * more. Each piece from a peer postpones the others. A compressed stream has to send all bytes before a piece too.
+ * more. Each piece from a peer postpones the others. A compressed stream has to send all bytes before a piece too,
+ * and so has a whole segment.
  */
 export function fallbackTimes(
   geometry: Geometry,
@@ -225,10 +229,16 @@ export function fallbackTimes(
       const { piece, dueAt, latestAt, window } = due[index] as DuePiece;
       const bytes = (laterBytes.get(window) ?? 0) + geometry.length(piece);
       laterBytes.set(window, bytes);
-      const offset = window.stream?.isStrict ? geometry.locate(piece).offset : undefined;
+      const offset =
+        window.stream?.isStrict || window.isWholeOnly ? geometry.locate(piece).offset : undefined;
       const originBytes = offset === undefined ? bytes : offset + geometry.length(piece);
-      const slotAt = window.endsAt - (originBytes * second) / window.bytesPerSecond;
-      times[index] = latestAt <= dueAt ? latestAt : Math.min(latestAt, slotAt);
+      const slotAt = window.endsAt - msFor(originBytes, window);
+      if (window.isWholeOnly) times[index] = Math.min(latestAt - msFor(offset ?? 0, window), slotAt);
+      else times[index] = latestAt <= dueAt ? latestAt : Math.min(latestAt, slotAt);
     }
   return times;
+}
+
+function msFor(bytes: number, { bytesPerSecond }: DueWindow): number {
+  return (bytes * second) / bytesPerSecond;
 }

@@ -19,6 +19,8 @@ import { MAX_LEAD_MS } from "./segment-deadline.ts";
 export interface OriginRun {
   readonly resource: number;
   readonly first: number;
+  /** The piece for which it is requested. A whole resource may begin before that. */
+  readonly needed: number;
   /** How many pieces the plan commits to. */
   readonly count: number;
   /** The end of the request, exclusive. */
@@ -54,6 +56,11 @@ export function planOrigin(input: OriginPlanInput): OriginPlan {
   // A stream has covered all pieces, so its gaps were not considered yet.
   const open = ended.some((fetch) => isStream(input.transfer, fetch)) ? originNeeds(input) : needs;
   return { runs: originRuns(input, open), cancel, wakeAt: open.wakeAt };
+}
+
+/** True if each request for the resource brings all of it. */
+function isWholeOnly({ origin, wants }: TransferState, resource: number): boolean {
+  return origin.status(resource).wholeOnly || wants.isWholeOnly(resource);
 }
 
 /** A request is cancelled and restarted further on if that skips at least this many unneeded bytes. */
@@ -121,12 +128,13 @@ function uselessFetches(transfer: TransferState, cancellable: ReadonlySet<number
   const useless = origin.active.filter((fetch) => {
     const { resource, first, count, next } = fetch;
     const status = origin.status(resource);
-    if (!status.wholeOnly && isStream(transfer, fetch) && isCheaperByRanges(transfer, fetch)) {
+    const hasRanges = !isWholeOnly(transfer, resource);
+    if (hasRanges && isStream(transfer, fetch) && isCheaperByRanges(transfer, fetch)) {
       status.hasLeftStream = true;
       return true;
     }
     // A response that no range can resume continues until the rest has arrived, whatever peers promise.
-    const isResumable = !status.wholeOnly && !mayBeStream(transfer, fetch);
+    const isResumable = hasRanges && !mayBeStream(transfer, fetch);
     const useful = (piece: number): boolean =>
       pieces.missing(piece) && wants.covers(piece) && !(isResumable && cancellable.has(piece));
     const end = first + count;
@@ -244,9 +252,10 @@ function originRuns(
     const span = { from: end, limit: wants.requestEnd(piece), isRunning: false };
     let limit = isLong && !taken.has(end) ? endWithoutPeers(input, span) : end;
     while (end < Math.min(limit, first + runPieces(transfer, resource))) bytes += geometry.length(end++);
-    if (origin.status(resource).wholeOnly || isStreamed) {
+    const wholeOnly = isWholeOnly(transfer, resource);
+    if (wholeOnly || isStreamed) {
       // One response has the whole resource; a second request would only add egress.
-      if (inFlight.has(resource) && origin.status(resource).wholeOnly) continue;
+      if (inFlight.has(resource) && wholeOnly) continue;
       first = all.first;
       end = last + 1;
       limit = end;
@@ -259,6 +268,7 @@ function originRuns(
     runs.push({
       resource,
       first,
+      needed: piece,
       count: end - first,
       limit,
       whole,

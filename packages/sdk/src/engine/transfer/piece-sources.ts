@@ -256,14 +256,15 @@ class OriginAssignment {
     return identityOf(peer, geometry.isPrivate ? undefined : content);
   }
 
-  /** The name of the block that the piece is in. A file that the origin compresses is one block. */
+  /** The name of the block that the piece is in. A file that the origin compresses, or sends only whole, is one block. */
   #blockOf(piece: number): number {
-    const { geometry, options, origin } = this.#transfer;
+    const { geometry, options, origin, wants } = this.#transfer;
     const resource = geometry.resourceOf(piece);
     const { first } = geometry.piecesOf(resource);
     const file = geometry.resource(resource);
     const perBlock = Math.max(1, Math.floor(options.assignmentBlockBytes / file.pieceBytes));
-    const at = origin.status(resource).compressed ? 0 : Math.floor((piece - first) / perBlock) * perBlock;
+    const isOneBlock = origin.status(resource).compressed || wants.isWholeOnly(resource);
+    const at = isOneBlock ? 0 : Math.floor((piece - first) / perBlock) * perBlock;
     return (geometry.isPrivate ? fileLocator(file) : first) + at;
   }
 

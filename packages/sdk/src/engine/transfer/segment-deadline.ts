@@ -186,7 +186,7 @@ interface TurnFacts {
   readonly isLarge: boolean;
   /** All peers are a long round trip away. */
   readonly isFar: boolean;
-  /** The origin ignores `Range`, and sends all blocks at the first turn. */
+  /** The origin gets no `Range` or ignores it, and sends all blocks at the first turn. */
   readonly isWholeOnly: boolean;
   /** The random delay of a viewer in a small audience who has started the same download as a peer. */
   readonly backoffMs: number;

@@ -217,6 +217,12 @@ export class Wants {
     return [...this.#wants.values()].filter(({ want }) => want.resource === resource);
   }
 
+  /** See `Want.isWholeOnly`. A server that must allow one want's range allows those of the others too. */
+  isWholeOnly(resource: number): boolean {
+    const wants = this.ofResource(resource);
+    return wants.length > 0 && wants.every(({ want }) => want.isWholeOnly);
+  }
+
   /** The first piece of the segment that this piece is in, if a player needs that segment as a whole. */
   segmentStart(piece: number): number | undefined {
     for (const { want } of this.#wants.values()) {

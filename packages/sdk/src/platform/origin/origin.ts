@@ -7,6 +7,7 @@ import { sleepUnlessAborted } from "../timers.ts";
 import { probeCompression } from "./compression.ts";
 import { marked } from "./mark.ts";
 import type { Compression, FetchOutcome, Origin, OriginRequest } from "./port.ts";
+import { preflightsRanges } from "./range-preflight.ts";
 import { classifyResponse, type Failure, failed, RangeReader, type Usable } from "./responses.ts";
 
 export interface FetchOriginOptions {
@@ -23,6 +24,8 @@ export interface FetchOriginOptions {
   readonly random: Random;
   /** The page's origin; undefined in Node. Cross-origin responses are unreadable without CORS headers. */
   readonly page?: string | undefined;
+  /** See the function of that name, which is the default. */
+  readonly preflightsRanges?: () => boolean;
   /** Milliseconds since 1970, for a Retry-After with a date. */
   readonly now?: () => number;
   readonly sleep?: typeof sleepUnlessAborted;
@@ -33,6 +36,7 @@ const DEFAULTS = {
   backoffMs: second / 4,
   backoffMaxMs: 8 * second,
   stallTimeoutMs: 30 * second,
+  preflightsRanges,
   now: () => Date.now(),
   sleep: sleepUnlessAborted,
 };
@@ -58,6 +62,8 @@ export class FetchOrigin implements Origin {
   readonly #withoutRanges = new Set<string>();
   /** Servers whose responses this page could read. */
   readonly #readable = new Set<string>();
+  /** Whether the page's own origin redirects to another. Before its first response, a failed range request counts as that. */
+  #redirects: boolean | undefined;
 
   constructor(options: FetchOriginOptions) {
     const { fetch, location } = globalThis;
@@ -78,6 +84,10 @@ export class FetchOrigin implements Origin {
       if (reader.position > before) failures = 0;
       if (outcome.kind === "failed") await this.#options.sleep(this.#waitMs(failures++, outcome), signal);
     }
+  }
+
+  needsPreflight(url: string): boolean {
+    return this.#options.preflightsRanges() && (this.#redirects || this.#isCrossOrigin(url));
   }
 
   compression({
@@ -115,15 +125,21 @@ export class FetchOrigin implements Origin {
   }
 
   async #read(reader: RangeReader, attempt: Attempt): Promise<Outcome> {
-    const { url, init, signal } = reader.request;
-    const range = this.#withoutRanges.has(url) ? undefined : reader.rangeHeader;
+    const { url, init, signal, isWholeFile } = reader.request;
+    const avoidsRange = () => this.#withoutRanges.has(url) || (isWholeFile && this.needsPreflight(url));
+    const range = avoidsRange() ? undefined : reader.rangeHeader;
     const response = await attempt.step(() =>
       this.#options.fetch(marked(url), requestInit(range, attempt.signal, init)),
     );
     if ("error" in response) {
+      if (range !== undefined && isWholeFile && response.error.cause instanceof TypeError) {
+        this.#redirects ??= true;
+        if (avoidsRange()) return { kind: "more" };
+      }
       if (!this.#isUnreadable(url, response.error.cause)) return response;
       throw new RivuletError("origin-failed", `${new URL(url).origin} ${NO_CORS}`, { cause: 0 });
     }
+    if (!this.#isCrossOrigin(url)) this.#redirects = response.type === "cors";
     this.#readable.add(new URL(url).origin);
     attempt.failure = { response };
     const verdict = classifyResponse(response, reader, {
@@ -151,11 +167,14 @@ export class FetchOrigin implements Origin {
 
   /** True when a cross-origin server has never let the page read a response, which is how a missing CORS header shows. */
   #isUnreadable(url: string, error: unknown): boolean {
-    const { page } = this.#options;
-    const { origin } = new URL(url);
-    const isCrossOrigin = page !== undefined && page !== origin;
     const isOffline = globalThis.navigator?.onLine === false;
-    return isCrossOrigin && error instanceof TypeError && !isOffline && !this.#readable.has(origin);
+    const wasReadable = this.#readable.has(new URL(url).origin);
+    return this.#isCrossOrigin(url) && error instanceof TypeError && !isOffline && !wasReadable;
+  }
+
+  #isCrossOrigin(url: string): boolean {
+    const { page } = this.#options;
+    return page !== undefined && page !== new URL(url).origin;
   }
 }
 

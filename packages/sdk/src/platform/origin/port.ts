@@ -6,6 +6,8 @@ export interface Origin {
    * of that server, or the network's error), `stale-manifest` when the resource's length is not `sizeBytes`, `aborted`.
    */
   fetch(request: OriginRequest): Promise<void>;
+  /** Whether a Range header would cost a CORS preflight. With `isWholeFile` none is then sent. */
+  needsPreflight?(url: string): boolean;
   /** How the whole resource is compressed for the transfer; undefined when it is not. Never rejects. */
   compression?(request: Pick<OriginRequest, "url" | "sizeBytes" | "init">): Promise<Compression | undefined>;
 }
@@ -21,6 +23,8 @@ export interface OriginRequest {
   readonly sizeBytes: number;
   readonly start: number;
   readonly end: number | undefined;
+  /** The page's own request has no Range header, so the server need not allow one across origins. */
+  readonly isWholeFile?: boolean;
   readonly signal: AbortSignal;
   /** Credentials, headers and the like. Without `cache` the browser's cache is not trusted to have the listed version. */
   readonly init?: RequestInit | undefined;

@@ -17,6 +17,7 @@ import { decodedUrl } from "../../content/decoded-files.ts";
 import { hasGzip } from "../../platform/gzip.ts";
 import { mayBeEdited } from "../../platform/origin/freshness.ts";
 import { marked } from "../../platform/origin/mark.ts";
+import { preflightsRanges } from "../../platform/origin/range-preflight.ts";
 import { isCompressed, lacksRanges } from "../../platform/origin/responses.ts";
 import { sleep } from "../../platform/timers.ts";
 import { compareResponse } from "../response-match.ts";
@@ -49,6 +50,8 @@ class Takeover {
   readonly #download: Download;
   readonly #listed: Listed;
   readonly #leading: Leading;
+  /** For a Range header, so none is sent. */
+  readonly #needsPreflight: boolean;
   readonly #isResumable: boolean;
   #verifier: PieceVerifier;
 
@@ -57,7 +60,8 @@ class Takeover {
     this.#download = download;
     this.#listed = listed;
     this.#leading = leading;
-    this.#isResumable = !isCompressed(head, listed.sizeBytes) && !lacksRanges(head);
+    this.#needsPreflight = head.type === "cors" && preflightsRanges();
+    this.#isResumable = !isCompressed(head, listed.sizeBytes) && !lacksRanges(head) && !this.#needsPreflight;
     this.#verifier = this.#verifierFrom(0);
   }
 
@@ -117,6 +121,7 @@ class Takeover {
     if (head.type !== "cors" || storedBytes !== undefined) return true;
     const availability = await this.#leading.tab.engine.availability(listedUrl, receivedBytes, sizeBytes);
     if (availability === "all" && compareResponse(head, this.#listed, false) !== "unknown") return true;
+    if (this.#needsPreflight) return false;
     const { url, credentials, referrer, referrerPolicy } = request;
     const headers = { range: lastByteRange(sizeBytes) };
     const init = { headers, credentials, referrer, referrerPolicy, cache: "no-store" } as const;

@@ -3,6 +3,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { elementTimeoutMs } from "../../client/deadlines.ts";
 import { lengthOf } from "../../client/http.ts";
 import { warnInConsole } from "../../platform/console.ts";
+import { preflightsRanges } from "../../platform/origin/range-preflight.ts";
 import { within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
 import { isPlaylist, isWholeMedia, needsCrossOriginAttribute } from "../media-urls.ts";
@@ -149,12 +150,12 @@ export class Files {
     }
   }
 
-  /** Requests one byte. To the engine a CORS failure looks like a network error, which it would retry. */
+  /** Requests one byte, or none. To the engine a CORS failure looks like a network error, which it would retry. */
   async #checkReadable(origin: string, url: string): Promise<boolean> {
     const abort = new AbortController();
     try {
-      if (origin !== "")
-        await fetch(url, { headers: { range: "bytes=0-0" }, cache: "no-store", signal: abort.signal });
+      const probe = preflightsRanges() ? { method: "HEAD" } : { headers: { range: "bytes=0-0" } };
+      if (origin !== "") await fetch(url, { ...probe, cache: "no-store", signal: abort.signal });
       abort.abort();
       return true;
     } catch (cause) {

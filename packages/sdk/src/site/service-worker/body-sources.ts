@@ -129,7 +129,10 @@ export class BodySources {
     const { pieceBytes, sizeBytes } = listed;
     const compressed = await this.#compressedWhole(rest);
     if (compressed) return this.fromResponse(compressed, rest, undefined);
-    const range = { start: rest.start, end: await gapEnd(listed, rest) };
+    // Without ranges, each gap would cost the whole file.
+    const range = this.#validation.ignoresRanges
+      ? rest
+      : { start: rest.start, end: await gapEnd(listed, rest) };
     const start = range.start - (range.start % pieceBytes);
     const end = Math.min(sizeBytes, Math.ceil(range.end / pieceBytes) * pieceBytes);
     const response = await this.#validation.fetch({ range: `bytes=${start}-${end - 1}` });

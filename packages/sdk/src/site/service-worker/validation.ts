@@ -6,6 +6,7 @@ import { lastByteRange } from "../../client/bodies/hidden-range.ts";
 import { isDecoded } from "../../content/decoded-files.ts";
 import { lifetimeMs } from "../../platform/origin/freshness.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
+import { rangeNeedsPreflight } from "../../platform/origin/range-preflight.ts";
 import { HEADS } from "../../platform/store/indexeddb-records.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
@@ -41,14 +42,17 @@ export class Validation {
   readonly #heads: OriginHeads;
   /** Any header of ours but Range would cost a preflight. */
   readonly isCrossOrigin: boolean;
-  /** The origin sent the whole file in response to the probe. */
-  ignoresRanges = false;
+  /** In this browser Range would too, so none is sent. */
+  readonly avoidsRanges: boolean;
+  /** That, or the origin sent the whole file in response to the probe. */
+  ignoresRanges: boolean;
 
   constructor(request: Request, listed: ValidatedFile, heads: OriginHeads) {
     this.#request = request;
     this.#listed = listed;
     this.#heads = heads;
     this.isCrossOrigin = isCrossOrigin(request.url);
+    this.avoidsRanges = this.ignoresRanges = rangeNeedsPreflight(request.url);
   }
 
   /** The page wants no response that the origin has not confirmed for this request. */
@@ -81,7 +85,7 @@ export class Validation {
   /** For a file of which nothing is known: requests one byte. */
   async probe(): Promise<Headers | Response> {
     // No range of a file that is stored compressed can be decoded.
-    if (this.#listed.storedBytes !== undefined) return this.probeByHead();
+    if (this.#listed.storedBytes !== undefined || this.avoidsRanges) return this.probeByHead();
     const isCurrent = this.#listed.isCurrent();
     const response = await this.fetch({ range: this.#probedRange }).catch(() => undefined);
     // One byte of a pre-compressed file cannot be decoded, which looks like a network error.
@@ -102,6 +106,8 @@ export class Validation {
    * `revalidate` then needs no request.
    */
   async admit(): Promise<Bypass | "unlisted" | undefined> {
+    // The player's own ranges need no preflight.
+    if (this.avoidsRanges) return "unlisted";
     const known = this.#heads.get(this.#listed);
     if (known?.isConfirmed && this.#isFresh(known)) return undefined;
     const isCurrent = this.#listed.isCurrent();
@@ -206,7 +212,11 @@ export class Validation {
     const { url, credentials, referrer, referrerPolicy } = this.#request;
     const accept = this.#request.headers.get("accept");
     const caching = this.isForced ? REVALIDATED : CACHEABLE;
-    const headers = { ...(!this.isCrossOrigin && caching), ...(accept && { accept }), ...own };
+    const headers = {
+      ...(!this.isCrossOrigin && caching),
+      ...(accept && { accept }),
+      ...(!this.avoidsRanges && own),
+    };
     const init: RequestInit = { method, headers, credentials, referrer, referrerPolicy };
     return fetchFile(this.#listed.sizeBytes, url, { ...init, cache: "no-store", redirect: "manual" });
   }
