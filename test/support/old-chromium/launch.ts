@@ -28,7 +28,7 @@ export interface OldChromiumOptions {
 export interface OldChromium {
   /**
    * Has one page, which the first `newPage` of any context returns. Closing that page or context ends the browser. A function
-   * for `evaluate` needs this Chromium's syntax.
+   * for `evaluate` needs this Chromium's syntax. `page.keyboard` never returns, and no file dialog can be filled in.
    */
   readonly browser: Browser;
   /** Leads the process group of all the browser's processes. */

@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
+import type { Browser } from "puppeteer-core";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { openStage, type Viewer } from "#test/support/pages/stage.ts";
 import { isAboutLatePeers } from "#test/support/pages/watched-page.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
-import { startTestOrigin } from "#test/support/test-origin.ts";
+import { startTestOrigin, type TestOriginOptions } from "#test/support/test-origin.ts";
 import { exampleOf, watch, watchWithPeer } from "./cdn-stage.ts";
 import { longFiles, longPlaylists } from "./long-video.ts";
 
@@ -49,18 +50,22 @@ export interface AppViewer extends Viewer {
 export type AppStage = Awaited<ReturnType<typeof openAppStage>>;
 
 /** A video on a CDN, and the README's server for it. Its viewers are observed from outside, since an app has no global. */
-export async function openAppStage(t: TestContext) {
+export async function openAppStage(t: TestContext, cdnOptions: TestOriginOptions = {}) {
   const { "master.m3u8": master = "", ...playlists } = longPlaylists();
   const media = longFiles();
   const folder = plant(t, { ...media, ...playlists, "index.m3u8": master, "master.m3u8": master });
-  const cdn = await startTestOrigin({ mounts: { "/video/": folder }, cacheControl: "max-age=3600" });
+  const cdn = await startTestOrigin({
+    mounts: { "/video/": folder },
+    cacheControl: "max-age=3600",
+    ...cdnOptions,
+  });
   t.after(() => cdn.close());
   const server = await runningServer(t, { originMap: [`${cdn.url}/video/=${folder}`] });
   const stage = await openStage({ sizes: {}, signaling: false });
   t.after(() => stage.close());
 
-  async function open(url: string): Promise<AppViewer> {
-    const viewer = await stage.open("/blank.html");
+  async function open(url: string, browser?: Browser): Promise<AppViewer> {
+    const viewer = await stage.open("/blank.html", undefined, browser);
     const { page } = viewer;
     const scripts = new Set<string>();
     page.on(
@@ -87,13 +92,14 @@ export async function openAppStage(t: TestContext) {
 
   return {
     open,
+    cdn,
     /** Replaces the documentation's hosts with the stage's. */
     local: (code: string) =>
       code.replaceAll("wss://signal.example", server.url).replaceAll("https://cdn.example", cdn.url),
 
     /** Returns the URL of the folder's `index.html`. */
-    async serve(root: string): Promise<string> {
-      const site = await startTestOrigin({ root });
+    async serve(root: string, mounts: TestOriginOptions["mounts"] = {}): Promise<string> {
+      const site = await startTestOrigin({ root, mounts });
       t.after(() => site.close());
       return `${site.url}/index.html`;
     },
