@@ -18,6 +18,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/resultingClientId in site\/service-worker\//, "without it, the missing manifest alone shows a removal"],
   [/^\?\.(getBattery|charging) in platform\/conditions/, "called with ?."],
   [/^\?\.deviceMemory in platform\/device/, "only compared: undefined is not small"],
+  [/roundRect in platform\/origin\/range-preflight/, "a feature test"],
   [/^\?\.(trustedTypes|createPolicy) in platform\/trusted-url/, "called with ?."],
   [
     /^\?\.(rangeStart|rangeEnd|audioTracks|streaming|presentationTime) in video\/players\//,
