@@ -188,7 +188,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "catch-up": [SEGMENT_DEADLINE, "&& «catchesUp(segment, audience)»", "false", "short-mixed"],
     "promise-only-in-turn": [
       "handlers/segments.ts",
-      "«now < expected.until(blockOf(geometry, first))»",
+      "«now < expected.until(blockOf(geometry, needed))»",
       "false",
       "short-mixed",
     ],
