@@ -69,7 +69,7 @@ function drawTurns(
   const bytesPerSecond = uploadAllowed ? Math.min(provenBytesPerSecond, state.uploadBytesPerSecond) : 0;
   const uploadMs = isSplit ? (bytes * second) / bytesPerSecond : 0;
   // A whole segment's request is never cancelled for a peer's, which would start the backoff.
-  const backoffMs = want.isWholeOnly ? random.next() * MAX_BACKOFF_MS : (open.turnBackoffMs ?? 0);
+  const backoffMs = want.isWholeOnly ? MAX_BACKOFF_MS * random.next() : (open.turnBackoffMs ?? 0);
   const { expected, origin } = open.transfer;
   const turnsMs = blockTurnsMs(
     want.deadline,
