@@ -11,11 +11,11 @@ test("viewers who cannot use peers are counted, and only those whom the owner ca
   assert.doesNotMatch(textOf(totalsView(stage.status())), /Cannot use peers/);
 
   stage.page({ group: "off", cause: "no-webrtc" }).report();
-  assert.match(textOf(totalsView(stage.status())), /Cannot use peers1Of 2\sviewers; no WebRTC/);
+  assert.match(textOf(totalsView(stage.status())), /Cannot use peers11 without WebRTC/);
   assert.equal(textOf(causesView(stage.status())), "");
 
   stage.page({ group: "off", cause: "not-running" }).report();
-  assert.match(textOf(totalsView(stage.status())), /Cannot use peers2Of 3\sviewers$/);
+  assert.match(textOf(totalsView(stage.status())), /Cannot use peers21 without WebRTC/);
   assert.match(textOf(causesView(stage.status())), /cannot run in the page.*1 of 3\sviewers/);
   assert.equal(stage.sample(`rivulet_audience_origin_only_viewers{site="${SITE}",group="off"}`), 2);
 });

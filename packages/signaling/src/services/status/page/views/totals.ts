@@ -10,7 +10,8 @@ export function totalsView({ totals, causes = {} }: Pick<AudienceStatus, "totals
   const visits = sum(totals.visits);
   const originBytes = sum(totals.originBytes);
   const share = offload(totals);
-  const originOnly = (causes["no-webrtc"] ?? 0) + (causes["not-running"] ?? 0);
+  const noWebRtc = causes["no-webrtc"] ?? 0;
+  const originOnly = noWebRtc + (causes["not-running"] ?? 0);
   const connected = `${count(Math.min(dials, totals.dialsOpened))} of ${count(dials)} opened`;
   return h(
     "dl",
@@ -19,13 +20,7 @@ export function totalsView({ totals, causes = {} }: Pick<AudienceStatus, "totals
       ? stat("Viewers now", count(viewers), visits > 0 && counted(visits, "visit"))
       : visits > 0 && stat("Visits", count(visits), "No viewers now"),
     originOnly > 0 &&
-      stat(
-        "Cannot use peers",
-        count(originOnly),
-        causes["not-running"]
-          ? `Of ${counted(viewers, "viewer")}`
-          : `Of ${counted(viewers, "viewer")}; no WebRTC`,
-      ),
+      stat("Cannot use peers", count(originOnly), noWebRtc > 0 && `${count(noWebRtc)} without WebRTC`),
     share !== undefined && stat("Offload", percent(share), peerBytes > 0 && `${bytes(peerBytes)} from peers`),
     originBytes > 0
       ? stat("From the origin", bytes(originBytes), storeBytes > 0 && `${bytes(storeBytes)} from local cache`)
