@@ -41,7 +41,7 @@ export function sourcesOf(built: readonly string[]): Map<string, string> {
   return sources;
 }
 
-const { api, javascript } = createRequire(import.meta.url)("@mdn/browser-compat-data") as CompatData;
+const { api, css, javascript } = createRequire(import.meta.url)("@mdn/browser-compat-data") as CompatData;
 const FEATURES: Readonly<Record<string, Identifier>> = { ...api, ...(javascript.builtins as Identifier) };
 
 /** A partial implementation counts; one with a prefix, under another name or behind a flag does not. */
@@ -72,6 +72,42 @@ for (const [owner, members] of Object.entries(FEATURES))
 const lastName = (feature: string) => feature.slice(feature.indexOf(".") + 1);
 /** Only these names are resolved, which keeps the check quick. */
 const SUSPECTS = new Set([...TOO_NEW].map(lastName));
+
+/**
+ * The parameters and options that are newer than their function, by its name. MDN calls them `reason_parameter`,
+ * `options_signal_parameter` or `mode_option`.
+ */
+const NEW_ARGUMENTS = new Map<string, { readonly owner: string; readonly name: string }[]>();
+for (const [owner, members] of Object.entries(FEATURES))
+  for (const [member, feature] of Object.entries(members as Readonly<Record<string, Identifier>>)) {
+    if (!feature.__compat || isTooNew(feature.__compat)) continue;
+    const found = newParts(feature).flatMap((key) => /([^_]+)_(?:parameter|option)$/.exec(key)?.[1] ?? []);
+    const callee = member.replace(/_static$/, "");
+    NEW_ARGUMENTS.set(callee, [
+      ...(NEW_ARGUMENTS.get(callee) ?? []),
+      ...found.map((name) => ({ owner, name })),
+    ]);
+  }
+
+function newParts(feature: Identifier): string[] {
+  return Object.entries(feature as Readonly<Record<string, Identifier>>).flatMap(([key, part]) => {
+    if (key === "__compat") return [];
+    return part.__compat && isTooNew(part.__compat) ? [key] : newParts(part);
+  });
+}
+
+const SELECTING = /^(querySelector|querySelectorAll|matches|closest)$/;
+
+/** An unknown pseudo-class makes the method throw. */
+function newInSelector(selector: string): string[] {
+  const selectors = css.selectors as Readonly<Record<string, Identifier>>;
+  const isNew = (feature: Identifier | undefined) => feature?.__compat && isTooNew(feature.__compat);
+  const names = Array.from(selector.matchAll(/:([a-z-]+)/g), ([, name = ""]) => name);
+  const hasList = /:not\([^)]*,/.test(selector) && isNew(selectors.not?.selector_list as Identifier);
+  return [...names.filter((name) => isNew(selectors[name])), ...(hasList ? ["not(list)"] : [])].map(
+    (name) => `selector :${name}`,
+  );
+}
 
 /** Each use, as `FEATURE in PATH`, sorted. `?.name` is a member of an interface that the sources declare themselves. */
 export function findTooNew(sources: ReadonlyMap<string, string>): string[] {
@@ -118,14 +154,56 @@ export function findTooNew(sources: ReadonlyMap<string, string>): string[] {
     return isGlobal ? [text, `Window.${text}`] : [];
   };
 
+  /** Such as `EventTarget.addEventListener(signal)`. An option is found by the argument's type, wherever that object was made. */
+  const ofArguments = (call: ts.CallExpression | ts.NewExpression): string[] => {
+    const { expression, arguments: given = [] } = call;
+    const callee = ts.isPropertyAccessExpression(expression) ? expression.name.text : expression.getText();
+    const [first] = given;
+    if (first && SELECTING.test(callee)) {
+      const type = checker.getTypeAtLocation(first);
+      return newInSelector(type.isStringLiteral() ? type.value : first.getText());
+    }
+    const suspects = NEW_ARGUMENTS.get(callee) ?? [];
+    const signature = first && suspects.length > 0 ? checker.getResolvedSignature(call) : undefined;
+    if (!signature?.declaration || !isBuiltIn(signature.declaration)) return [];
+    const declaredBy = mdnName(ownerOf(signature.declaration));
+    const parameters = signature.parameters.slice(0, given.length).map(({ name }) => name);
+    // What only a built-in type has, such as `RTCConfiguration`, has not been set.
+    const options = given
+      .flatMap((argument) => propertiesOf(checker.getTypeAtLocation(argument)))
+      .filter(({ declarations = [] }) => !declarations.some(isBuiltIn))
+      .map(({ name }) => name);
+    return suspects
+      .filter(
+        ({ owner, name }) => options.includes(name) || (owner === declaredBy && parameters.includes(name)),
+      )
+      .map(({ owner, name }) => `${owner}.${callee}(${name})`);
+  };
+
   const uses = new Set<string>();
   for (const file of files)
     walk(file, (node) => {
       const feature = candidates(node).find((name) => TOO_NEW.has(name) || name.startsWith("?."));
-      if (feature)
-        uses.add(`${feature} in ${relative(root, file.fileName).replace("packages/sdk/src/", "")}`);
+      const isCall = ts.isCallExpression(node) || ts.isNewExpression(node);
+      for (const use of [feature ?? [], isCall ? ofArguments(node) : []].flat())
+        uses.add(`${use} in ${relative(root, file.fileName).replace("packages/sdk/src/", "")}`);
     });
   return [...uses].sort();
+}
+
+function propertiesOf(type: ts.Type): ts.Symbol[] {
+  return type.isUnion() ? type.types.flatMap(propertiesOf) : type.getProperties();
+}
+
+/** The calls such as `a?.(...b, c)`, which throw before Chromium 91 if `a` is undefined (v8:11558). */
+export function findBrokenOptionalCalls(code: string): string[] {
+  const file = ts.createSourceFile("script.js", code, ts.ScriptTarget.ESNext);
+  const found: string[] = [];
+  walk(file, (node) => {
+    if (ts.isCallChain(node) && node.arguments.slice(0, -1).some(ts.isSpreadElement))
+      found.push(node.getText(file));
+  });
+  return found;
 }
 
 function programOf(sources: ReadonlyMap<string, string>): ts.Program {

@@ -3,7 +3,7 @@ export type ErrorCode =
   // configuration
   /** An option, attribute, flag or argument is unknown or invalid. Correct the one that the message names. */
   | "bad-option"
-  /** WebRTC or a script is missing. Serve all `rivulet*.js`; in Node.js install `node-datachannel`; ignore it in SSR. */
+  /** WebRTC, another API or a script is missing. Serve all `rivulet*.js`; in Node.js install `node-datachannel`; ignore it in SSR. */
   | "unsupported-browser"
   /** The page is not a secure context. Serve it over HTTPS or from `localhost`. */
   | "insecure-context"
@@ -138,6 +138,7 @@ export type ErrorCode =
 export class RivuletError extends Error {
   override readonly name = "RivuletError";
   readonly code: ErrorCode;
+  declare cause?: unknown;
 
   /** Each script of a page has its own copy of this class, and must recognise the errors of the others. */
   static override [Symbol.hasInstance](value: unknown): boolean {
