@@ -33,6 +33,8 @@ export interface Environment {
   readonly pageUrl: string;
   /** There is neither a page nor WebRTC: a server renders the page. */
   readonly isServer?: boolean;
+  /** An exception ends the engine, and not the page. A seeder should crash instead, so that it is restarted. */
+  readonly catchesCrashes?: boolean;
   readonly fetch: (input: RequestInfo | URL, init?: RequestInit) => Promise<Response>;
   readonly now: () => number;
   readonly random: Random;
@@ -92,6 +94,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
       return pageUrl();
     },
     isServer: isServer(),
+    catchesCrashes: true,
     fetch,
     dialledAt,
     unreached: storedUnreachable,

@@ -35,6 +35,7 @@ export class EngineRunner {
   readonly #perform: (effect: Effect) => void;
   readonly #now: () => number;
   readonly #afterPage: AfterPage;
+  readonly #onCrash: ((error: unknown) => void) | undefined;
   readonly #queue: Input[] = [];
   readonly #onOnline = (): void => this.input({ type: "woke" });
   #isRunning = false;
@@ -50,7 +51,10 @@ export class EngineRunner {
     readonly perform: (effect: Effect) => void;
     readonly now: () => number;
     readonly afterPage?: AfterPage | undefined;
+    /** Gets the exception of a step or an effect, after which the runner is stopped. Without it, `input` throws. */
+    readonly onCrash?: ((error: unknown) => void) | undefined;
   }) {
+    this.#onCrash = parts.onCrash;
     this.#afterPage = parts.afterPage ?? ((then) => then());
     this.#engine = parts.engine;
     this.#perform = parts.perform;
@@ -78,6 +82,10 @@ export class EngineRunner {
         }
         if (this.#hasSlept(0)) this.#queue.unshift({ type: "woke" });
       }
+    } catch (error) {
+      if (!this.#onCrash) throw error;
+      this.stop();
+      this.#onCrash(error);
     } finally {
       this.#isRunning = false;
     }

@@ -1,4 +1,6 @@
+import { attempt } from "../base/attempt.ts";
 import { ByteCache } from "../base/byte-cache.ts";
+import { RivuletError } from "../base/errors.ts";
 import type { ContentId, PeerId } from "../base/ids.ts";
 import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
@@ -66,6 +68,8 @@ export interface LocalEngineParts {
   /** See `VerifiedPieces`. */
   readonly maxHeldBytes: number;
   readonly afterPage?: AfterPage;
+  /** If set, an exception ends the engine instead of being thrown: its peers are left, and each want fails with this error. */
+  readonly onCrash?: ((error: RivuletError) => void) | undefined;
 }
 
 /** How long `close` waits for pending writes. */
@@ -85,6 +89,7 @@ export class LocalEngine implements RunningEngine {
   /** The latest pieces of segments that are stored whole. */
   readonly #recentStore: PieceStore;
   readonly #segmentReads: SegmentReads;
+  #crash: RivuletError | undefined;
 
   constructor(parts: LocalEngineParts, settings: EngineSettings, listener: EngineListener) {
     const { transport } = parts;
@@ -105,7 +110,14 @@ export class LocalEngine implements RunningEngine {
     this.connections = connections;
     const piecesOf = (content: ContentId) => this.contents.get(content)?.pieces;
     const perform = performBesideEngine({ input, piecesOf, connections }, listener.perform);
-    this.#runner = new EngineRunner({ engine: this.#engine, perform, now, afterPage: parts.afterPage });
+    const onCrash = parts.onCrash && ((cause: unknown) => this.#onCrash(cause));
+    this.#runner = new EngineRunner({
+      engine: this.#engine,
+      perform,
+      now,
+      afterPage: parts.afterPage,
+      onCrash,
+    });
     void parts.store.then((store) =>
       store.watch?.(() => {
         for (const content of this.contents.values()) content.dropEvicted().catch(() => undefined);
@@ -121,6 +133,7 @@ export class LocalEngine implements RunningEngine {
       for (const { unsaved } of this.contents.values()) unsaved.pageWaits(isBusy);
     }
     if (input.type === "wanted") this.#liveStore.keepFor(input.want.windowMs ?? 0);
+    if (this.#crash && input.type === "wanted") this.#fail(input.want.want, this.#crash);
     this.#runner.input(input);
     this.#listener.onInput?.();
   };
@@ -163,6 +176,7 @@ export class LocalEngine implements RunningEngine {
   }
 
   get hasPeers(): boolean | undefined {
+    if (this.#crash) return false;
     const now = this.#parts.platform.now();
     const each = [...this.contents].flatMap(([content, { have }]) =>
       have ? [this.#engine.hasPeers(content, now)] : [],
@@ -171,7 +185,7 @@ export class LocalEngine implements RunningEngine {
   }
 
   peers(): PeerReport[] {
-    return this.#engine.peers(this.#parts.platform.now());
+    return this.#crash ? [] : this.#engine.peers(this.#parts.platform.now());
   }
 
   async close(): Promise<void> {
@@ -179,5 +193,20 @@ export class LocalEngine implements RunningEngine {
     this.connections.leave();
     await within(LAST_WRITES_MS, this.flush());
     for (const store of [await this.#parts.store, this.#liveStore, this.#recentStore]) await store.close();
+  }
+
+  #onCrash(cause: unknown): void {
+    const message = `The engine has stopped, so everything comes from the origin: ${cause}`;
+    this.#crash = new RivuletError("unsupported-browser", message, { cause });
+    for (const want of [...this.#wants]) this.#fail(want, this.#crash);
+    for (const content of this.contents.keys()) this.#listener.perform({ type: "leave", content });
+    // Sending may be what has thrown.
+    attempt(() => this.connections.allow(false));
+    this.#parts.onCrash?.(this.#crash);
+  }
+
+  /** In a microtask: the page may still be building its request. */
+  #fail(want: WantId, error: RivuletError): void {
+    void Promise.resolve().then(() => this.#listener.perform({ type: "want-failed", want, error }));
   }
 }

@@ -94,6 +94,7 @@ export class EngineHost {
       // A worker ends with its page, and gets no time to write what it held back.
       maxHeldBytes: 0,
       afterPage: this.#afterPage,
+      onCrash: (error) => this.#send({ type: "problem", error }),
     });
   }
 

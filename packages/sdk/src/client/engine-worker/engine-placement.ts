@@ -68,6 +68,7 @@ function inPage({
       store: options,
       open,
       problem,
+      onCrash: environment.catchesCrashes ? problem : undefined,
     });
   });
   // `ready` reports a failure.

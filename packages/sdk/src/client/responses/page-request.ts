@@ -1,5 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
-import { RivuletError } from "../../base/errors.ts";
+import { type ErrorCode, RivuletError } from "../../base/errors.ts";
 import { abortReason } from "../../platform/abort.ts";
 import { deferred } from "../../platform/timers.ts";
 import { isSegment, type PlainGet } from "../http.ts";
@@ -9,6 +9,9 @@ import { type ResponsePlan, respond, type WantStream } from "./response.ts";
 
 /** An origin fetch reads at most this far ahead of the page. */
 const READ_AHEAD_BYTES = 16 * MIB;
+
+/** The origin's version continues a body after these: the file has changed, or the engine has crashed. */
+const CONTINUED: readonly ErrorCode[] = ["stale-manifest", "unsupported-browser"];
 
 /** The open requests for listed resources. */
 export class PageRequests {
@@ -240,7 +243,7 @@ export class PageRequest {
         this.#throwIfOver(error);
         this.#advance(position);
         if (this.#takesOrigin()) return this.#origin?.read(position);
-        if (!this.isWhole || !(error instanceof RivuletError && error.code === "stale-manifest")) throw error;
+        if (!this.isWhole || !(error instanceof RivuletError && CONTINUED.includes(error.code))) throw error;
         const held = this.#fallback?.isTaken ? this.#fallback.body() : undefined;
         rest ??= this.#restOfChanged(position, error, held);
         return (await rest.next()).value;
