@@ -60,6 +60,12 @@ async function shareWorkerCode() {
 }
 
 /**
+ * @noble/hashes computes its constants while it is imported, which must not throw before Chromium 67. Nothing is hashed there.
+ * esbuild's `inject` would give every module a side effect.
+ */
+const TO_BIGINT = 'var toBigInt = typeof BigInt === "function" ? BigInt : Number;\n';
+
+/**
  * ES modules for users' bundlers, and for a page without one: the packages in `BUNDLED` are included, simple-peer on its
  * stand-ins, so nothing is left to resolve or to polyfill. Shared chunks keep `instanceof RivuletError` true across
  * the entries.
@@ -71,13 +77,17 @@ export async function buildModules(outDir) {
     ...browser,
     ...SHARED_CHUNKS,
     plugins: [...browser.plugins, importBuiltScripts],
-    define,
+    define: { ...define, BigInt: "toBigInt" },
     entryPoints: present(SDK_MODULES),
     outdir: outDir,
   });
   // No chunk has side effects. A page without a bundler would download these for nothing, and esbuild warns of each.
   for (const { parts } of built)
     await writeFile(parts[0], readFileSync(parts[0], "utf8").replace(/^import "\.\/chunks\/.*\n/gm, ""));
+  for (const file of new Set(built.flatMap(({ parts }) => parts))) {
+    const code = readFileSync(file, "utf8");
+    if (code.includes("toBigInt")) await writeFile(file, TO_BIGINT + code);
+  }
   return built;
 }
 

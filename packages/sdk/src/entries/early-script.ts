@@ -1,5 +1,6 @@
 import { attempt } from "../base/attempt.ts";
 import type { RivuletGlobal } from "../page/global.ts";
+import { guarded } from "../platform/guard.ts";
 import { deferred, within } from "../platform/timers.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
 import { watchFetches } from "../site/early/fetches.ts";
@@ -14,14 +15,16 @@ import { watchXhrs } from "../site/early/xhr.ts";
  * downloads and players within reach of an engine that starts later.
  */
 
-const tag = document.currentScript;
-const canShare = webRtcSupported() && attempt(() => navigator.serviceWorker);
-const isFirstScript = document.scripts[0] === tag;
-// A framework that hydrates the whole document expects only its own elements before the end of the head.
-tag?.remove();
-if (tag && canShare && !earlyScript()) start(tag.dataset);
+guarded(() => {
+  const tag = document.currentScript;
+  const canShare = webRtcSupported() && attempt(() => navigator.serviceWorker);
+  const isFirstScript = document.scripts[0] === tag;
+  // A framework that hydrates the whole document expects only its own elements before the end of the head.
+  tag?.remove();
+  if (tag && canShare && !earlyScript()) start(tag.dataset, isFirstScript);
+});
 
-function start(dataset: DOMStringMap): void {
+function start(dataset: DOMStringMap, isFirstScript: boolean): void {
   const files = new LargeFiles(dataset);
   const started = deferred();
   const patienceMs = Number(dataset.patienceMs);

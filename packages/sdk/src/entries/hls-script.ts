@@ -1,5 +1,6 @@
 import type Hls from "hls.js";
 import { pageNotes } from "../client/page-notes.ts";
+import { guarded } from "../platform/guard.ts";
 import { hlsConfig, installHls, type RivuletHlsConfig } from "../video/players/hls-adapter.ts";
 import type { LazySegmentSource } from "../video/players/lazy-source.ts";
 import { pageSource } from "../video/players/page-source.ts";
@@ -15,8 +16,10 @@ declare const window: {
   rivuletHls?: (source?: LazySegmentSource) => RivuletHlsConfig;
 };
 
-window.rivuletHls = (source) => hlsConfig(source ? scriptSource(source) : pageSource);
-if (window.Hls) {
-  installHls(window.Hls, hlsConfig(pageSource));
-  pageNotes().hlsAt = performance.now();
-}
+guarded(() => {
+  window.rivuletHls = (source) => hlsConfig(source ? scriptSource(source) : pageSource);
+  if (window.Hls) {
+    installHls(window.Hls, hlsConfig(pageSource));
+    pageNotes().hlsAt = performance.now();
+  }
+});

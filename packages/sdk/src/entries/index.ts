@@ -21,6 +21,8 @@ import type { RivuletStats } from "../client/stats/statistics.ts";
 import * as ipfs from "../ipfs/index.ts";
 import * as advice from "../page/advice/index.ts";
 import { Symptoms } from "../page/advice/symptoms.ts";
+import { refuseOldBrowser, standIn } from "../page/stand-in.ts";
+import { guarded } from "../platform/guard.ts";
 import { pageUrl } from "../platform/urls.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
 import * as network from "../serverless/index.ts";
@@ -44,19 +46,25 @@ const originOnly = new WeakMap<Client, OriginOnlyVisit>();
 export class Rivulet extends Client {
   /** Never throws: a bad option rejects `ready` and emits `problem`. */
   constructor(options: GivenOptions, environment?: Environment) {
-    const isPage = !environment && globalThis.document;
-    const canShare = globalThis.crypto?.subtle && webRtcSupported();
-    const visit = isPage && !canShare && options?.signal ? new OriginOnlyVisit(options) : undefined;
-    super(options, environment, {
-      ...WHOLE_BUNDLE,
-      // Each measurement goes to one reader.
-      ...(visit && { quality: () => undefined }),
-      extension: async (name) => ({ chain, ipfs, network, watched })[name],
-    });
-    if (isPage && webRtcSupported()) watches.set(this, watchSymptoms(this, options));
-    if (!visit) return;
-    originOnly.set(this, visit);
-    this.ready.catch((error) => visit.report(error));
+    try {
+      refuseOldBrowser();
+      const isPage = !environment && globalThis.document;
+      const canShare = globalThis.crypto?.subtle && webRtcSupported();
+      const visit = isPage && !canShare && options?.signal ? new OriginOnlyVisit(options) : undefined;
+      super(options, environment, {
+        ...WHOLE_BUNDLE,
+        // Each measurement goes to one reader.
+        ...(visit && { quality: () => undefined }),
+        extension: async (name) => ({ chain, ipfs, network, watched })[name],
+      });
+      // The engine is starting by now, so this instance must stay the page's.
+      if (isPage && webRtcSupported()) guarded(() => watches.set(this, watchSymptoms(this, options)));
+      if (!visit) return;
+      originOnly.set(this, visit);
+      this.ready.catch((error) => visit.report(error));
+    } catch (cause) {
+      return standIn(new.target, cause);
+    }
   }
 
   override async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {

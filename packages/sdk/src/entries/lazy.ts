@@ -13,7 +13,9 @@ import type { AppLoader } from "../page/app-visit.ts";
 import { fileAdvice } from "../page/file-page.ts";
 import type { Modules } from "../page/loader.ts";
 import { onPanelKey } from "../page/panel-key.ts";
+import { refuseOldBrowser, standIn } from "../page/stand-in.ts";
 import { warnInConsole } from "../platform/console.ts";
+import { isOldBrowser } from "../platform/guard.ts";
 import { parseUrl } from "../platform/urls.ts";
 import type { Rivulet as WholeRivulet } from "./index.ts";
 
@@ -63,12 +65,17 @@ let hasPanelKey = false;
 
 class LazyRivulet extends AppRivulet {
   constructor(options: GivenOptions, environment?: Environment) {
-    super(loader, options, environment);
-    // A server may create one for each request.
-    if (!globalThis.document) return;
-    instances.add(this);
-    if (!hasPanelKey) onPanelKey(panel);
-    hasPanelKey = true;
+    try {
+      refuseOldBrowser();
+      super(loader, options, environment);
+      // A server may create one for each request.
+      if (!globalThis.document) return;
+      instances.add(this);
+      if (!hasPanelKey) onPanelKey(panel);
+      hasPanelKey = true;
+    } catch (cause) {
+      return standIn(new.target, cause);
+    }
   }
 
   override destroy(): Promise<void> {
@@ -87,7 +94,8 @@ export const Rivulet = LazyRivulet as unknown as typeof WholeRivulet;
  */
 export async function forget(): Promise<void> {
   await Promise.all([...instances].map((rivulet) => rivulet.destroy()));
-  await (await loadApp()).forget();
+  // Nothing was stored there.
+  if (!isOldBrowser()) await (await loadApp()).forget();
 }
 
 /** Shows or hides the debug panel of the newest instance, as Alt+Shift+R does. Only in `@rivulet/sdk/lazy`. */

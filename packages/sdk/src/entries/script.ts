@@ -8,9 +8,11 @@ import { isPlain } from "../page/plain-options.ts";
 import { looksValid, readScriptTag, readSiteTag } from "../page/script-attributes.ts";
 import { type BuiltScripts, ScriptLoader } from "../page/script-loader.ts";
 import { SharedRivulet } from "../page/shared-rivulet.ts";
+import { standIn } from "../page/stand-in.ts";
 import { togglePanel } from "../page/tag-panel.ts";
 import { loadSite, TagVisit } from "../page/tag-visit.ts";
 import { warnInConsole, warnOfOtherVersion } from "../platform/console.ts";
+import { guarded } from "../platform/guard.ts";
 import { earlyElements } from "../site/elements/early-elements.ts";
 import { watchElements } from "../site/elements/element-watcher.ts";
 
@@ -20,8 +22,7 @@ import { watchElements } from "../site/elements/element-watcher.ts";
  */
 declare const BUILT_SCRIPTS: BuiltScripts;
 
-const tag = ownTag();
-const scripts = new ScriptLoader(BUILT_SCRIPTS, tag);
+let scripts: ScriptLoader;
 /** That of the script tag's instance. */
 let visit: TagVisit | undefined;
 let allow = (): void => undefined;
@@ -29,9 +30,13 @@ let allow = (): void => undefined;
 /** For pages that create their own instances. All instances for one manifest share one engine. */
 class Rivulet extends SharedRivulet {
   constructor(options: GivenOptions) {
-    const own = new TagVisit(scripts, options);
-    super(options, own);
-    own.start(options, isPlain(options));
+    try {
+      const own = new TagVisit(scripts, options);
+      super(options, own);
+      own.start(options, isPlain(options));
+    } catch (cause) {
+      return standIn(new.target, cause);
+    }
   }
 }
 
@@ -47,7 +52,7 @@ const rivuletGlobal: RivuletGlobal = {
       () => false,
     );
   },
-  allow: () => allow(),
+  allow: () => orStandIn(allow),
   async forget() {
     await rivuletGlobal.current?.destroy();
     await (await loadSite(scripts)).forget();
@@ -55,20 +60,24 @@ const rivuletGlobal: RivuletGlobal = {
   panel,
 };
 
-// A page that only wants the class uses a tag without attributes.
-const hasAttributes = tag && Object.keys(tag.dataset).some((name) => name !== "engine");
-const existing = (window as { readonly Rivulet?: Partial<RivuletGlobal> }).Rivulet;
-if (existing?.RivuletError) warnOfOtherVersion("rivulet.js", existing.version);
-if (!existing?.current) {
-  Object.assign(window, { Rivulet: rivuletGlobal });
-  if (hasAttributes) start(tag);
-  else if (document.readyState === "loading") addEventListener("DOMContentLoaded", serveWithoutInstance);
-  else serveWithoutInstance();
-} else if (hasAttributes)
-  warnInConsole("rivulet.js is on this page twice: only the first script tag is used.");
+guarded(() => {
+  const tag = ownTag();
+  scripts = new ScriptLoader(BUILT_SCRIPTS, tag);
+  // A page that only wants the class uses a tag without attributes.
+  const hasAttributes = tag && Object.keys(tag.dataset).some((name) => name !== "engine");
+  const existing = (window as { readonly Rivulet?: Partial<RivuletGlobal> }).Rivulet;
+  if (existing?.RivuletError) warnOfOtherVersion("rivulet.js", existing.version);
+  if (!existing?.current) {
+    Object.assign(window, { Rivulet: rivuletGlobal });
+    if (hasAttributes) start(tag);
+    else if (document.readyState === "loading") addEventListener("DOMContentLoaded", serveWithoutInstance);
+    else serveWithoutInstance();
+  } else if (hasAttributes)
+    warnInConsole("rivulet.js is on this page twice: only the first script tag is used.");
+});
 
 function start({ dataset }: HTMLScriptElement): void {
-  try {
+  orStandIn(() => {
     const options = readScriptTag(dataset);
     const siteOptions = readSiteTag(dataset);
     const own = new TagVisit(scripts, options, siteOptions);
@@ -86,11 +95,19 @@ function start({ dataset }: HTMLScriptElement): void {
       onPanelKey(panel);
     };
     if (!siteOptions.consent) allow();
+  });
+  watchElements(earlyElements(visit), document);
+}
+
+function orStandIn(step: () => void): void {
+  try {
+    step();
   } catch (error) {
     // An unknown attribute, or an invalid site attribute. The visit reports invalid options.
-    warnInConsole(error);
+    if (error instanceof RivuletError) return warnInConsole(error);
+    visit = undefined;
+    rivuletGlobal.current = standIn(SharedRivulet, error);
   }
-  watchElements(earlyElements(visit), document);
 }
 
 async function panel(): Promise<void> {

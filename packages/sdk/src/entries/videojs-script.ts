@@ -1,4 +1,5 @@
 import { pageNotes } from "../client/page-notes.ts";
+import { guarded } from "../platform/guard.ts";
 import { adapterTooEarly } from "../protocol/advice/player-advice.ts";
 import { pageSource, tell } from "../video/players/page-source.ts";
 import { installVideojs } from "../video/players/videojs-adapter.ts";
@@ -8,9 +9,9 @@ import type { VideojsLibrary } from "../video/players/videojs-api.ts";
 
 declare const window: { readonly videojs?: VideojsLibrary };
 
-if (window.videojs) installVideojs(window.videojs, pageSource);
-else {
+guarded(() => {
+  if (window.videojs) return installVideojs(window.videojs, pageSource);
   const advice = adapterTooEarly("Video.js", "rivulet-videojs.js");
   pageNotes().advice = advice;
   tell(advice);
-}
+});

@@ -6,7 +6,7 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
   return new Promise((resolve, reject) => {
     const abort = () => reject(abortReason(signal));
     signal.addEventListener("abort", abort, { once: true });
-    promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
+    promise.then(resolve, reject).then(() => signal.removeEventListener("abort", abort));
   });
 }
 
@@ -32,7 +32,11 @@ export async function within(ms: number, promise: Promise<unknown>): Promise<voi
   const late = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, ms);
   });
-  await Promise.race([promise, late]).finally(() => clearTimeout(timer));
+  try {
+    await Promise.race([promise, late]);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** As `within`, with the promise's result; undefined if it is late. */

@@ -1,3 +1,4 @@
+import { guarded } from "../platform/guard.ts";
 import { joinRoom, newMemberKey, newRoomLink, pageRoomLink, RivuletError, readRoomLink } from "./index.ts";
 
 /* `rivulet-room.js`: the functions of `@rivulet/sdk/room` for a script tag. */
@@ -9,4 +10,4 @@ declare global {
   var RivuletRoom: typeof room;
 }
 
-globalThis.RivuletRoom = room;
+guarded(() => Object.assign(globalThis, { RivuletRoom: room }));

@@ -1,6 +1,7 @@
 import { second } from "../base/time.ts";
 import type { PageLinks, Wish } from "../client/next-page/wishes.ts";
 import { listen } from "../platform/abort.ts";
+import { guarded } from "../platform/guard.ts";
 
 type Link = HTMLAnchorElement | HTMLLinkElement;
 
@@ -56,7 +57,7 @@ export function watchLinks(
     isScheduled = true;
     const run = () => {
       isScheduled = false;
-      update();
+      guarded(update);
     };
     setTimeout(() => globalThis.requestIdleCallback?.(run, { timeout: IDLE_TIMEOUT_MS }) ?? run(), SETTLE_MS);
   };
@@ -64,7 +65,7 @@ export function watchLinks(
     const link = event.composedPath().find((node) => (node as Element).matches?.(LINKS)) as Link | undefined;
     if (!link || link === pointedAt) return;
     pointedAt = link;
-    update();
+    guarded(update);
   };
   const viewport = new IntersectionObserver((entries) => {
     for (const { target, isIntersecting } of entries) visible[isIntersecting ? "add" : "delete"](target);

@@ -1,6 +1,7 @@
 import type { NatKind } from "../../protocol/signaling/nat.ts";
 import {
   FALLBACK_REASONS,
+  type FallbackReason,
   type OriginBytesByReason,
   type VisitGroup,
 } from "../../protocol/signaling/report.ts";
@@ -77,16 +78,21 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
 /** An account's totals as the stats of a page without an engine. */
 export function statsOf(totals: Counts): RivuletStats & { readonly originReasons: OriginBytesByReason } {
   const { originDecodedBytes = 0, peerBytes = 0, storeBytes = 0 } = totals;
-  const reasons = FALLBACK_REASONS.map((reason) => [reason, totals[reason] ?? 0] as const);
+  const originReasons = {} as Record<FallbackReason, number>;
+  let originBytes = 0;
+  for (const reason of FALLBACK_REASONS) {
+    originReasons[reason] = totals[reason] ?? 0;
+    originBytes += originReasons[reason];
+  }
   return {
     peer: "",
     tracker: "connecting",
-    originBytes: reasons.reduce((sum, [, bytes]) => sum + bytes, 0),
+    originBytes,
     peerBytes,
     storeBytes,
     originDecodedBytes,
     unlistedBytes: totals.unlistedBytes ?? 0,
-    originReasons: Object.fromEntries(reasons) as OriginBytesByReason,
+    originReasons,
     offloadRatio: peerBytes / (originDecodedBytes + peerBytes + storeBytes || 1),
     uploadedBytes: totals.uploadedBytes ?? 0,
     wastedBytes: totals.wastedBytes ?? 0,

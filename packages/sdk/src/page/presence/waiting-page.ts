@@ -144,7 +144,7 @@ export class WaitingPage {
   #enter(tabs: string | undefined): void {
     const { presence } = this;
     const { wake } = this.#events;
-    void presence.connect();
+    presence.connect().catch(wake);
     const channel = tabs ? attempt(() => new BroadcastChannel(tabs)) : undefined;
     if (channel) channel.onmessage = wake;
     const left = new Promise<void>((resolve) => {

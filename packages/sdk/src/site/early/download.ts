@@ -109,7 +109,7 @@ export class Download {
     this.#reading ??= Promise.resolve(this.#origin?.read())
       .then((read) => read?.value)
       .then(onChunk, (error: unknown) => void (this.isTakenOver || this.#endWith({ error })))
-      .finally(() => {
+      .then(() => {
         this.#reading = undefined;
       });
     return this.#reading;

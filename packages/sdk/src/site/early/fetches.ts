@@ -35,9 +35,13 @@ export function watchFetches(parts: FetchParts): void {
     const { url, referrer, referrerPolicy } = request;
     // A library that has wrapped `fetch` before gets the kind of arguments that the page gave.
     const target = isInstance(input, Request) || isInstance(init, Request) ? request : url;
-    const sendUntil = (signal: AbortSignal) =>
-      send(target, { ...init, signal, ...(target === request && { referrer, referrerPolicy }) });
-    return download(request, sendUntil, { ...parts, onDownload });
+    let sent: Promise<Response> | undefined;
+    const sendUntil = (signal: AbortSignal) => {
+      sent = send(target, { ...init, signal, ...(target === request && { referrer, referrerPolicy }) });
+      return sent;
+    };
+    // The page gets only the errors of its own request.
+    return download(request, sendUntil, { ...parts, onDownload }).catch(() => sent ?? send());
   });
   for (const name of ["compileStreaming", "instantiateStreaming"])
     wrap(globalThis.WebAssembly, name, async (compile, _, [source, ...rest]: [object, ...unknown[]]) => {

@@ -26,7 +26,7 @@ export function earlyElements(visit?: TagVisit): ElementServer {
         visit?.quality.measure(video, { autoplay: () => (video.currentSrc ? undefined : video.autoplay) });
       if (!visit || visit.elements || (visit.waiting && element.matches("img:not([loading=lazy]),link")))
         serve();
-      else void Promise.allSettled([visit.settled(timeoutAt), visit.ipfs]).then(serve);
+      else Promise.all([visit.settled(timeoutAt), visit.ipfs?.catch(() => undefined)]).then(serve, serve);
       return {
         onAttributeChange: (attribute) => serving?.onAttributeChange(attribute),
         end() {

@@ -3,6 +3,7 @@ import { filesOf, type Listing, type PageFiles } from "../../client/next-page/pa
 import type { PrefetchSite, Wish, Wishes } from "../../client/next-page/wishes.ts";
 import { kindOf } from "../../content/file-kind.ts";
 import type { Conditions } from "../../platform/conditions.ts";
+import { warnInConsole } from "../../platform/console.ts";
 import type { PrefetchLedger } from "./ledger.ts";
 import type { RouteTables } from "./route-tables.ts";
 
@@ -151,7 +152,7 @@ export class Prefetcher {
 
   #planIn(ms: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => void this.#plan(), ms);
+    this.#timer = setTimeout(() => this.#plan().catch(warnInConsole), ms);
   }
 
   async #plan(): Promise<void> {

@@ -46,6 +46,8 @@ export class StoredTitle {
     this.#writer = { ...parts, canReadHttpCache: parts.environment.canReadHttpCache };
     this.index = new TitleIndex({ ...parts, hasher: parts.sources.hasher, signal: this.#closed.signal });
     this.#earlier = this.index.earlier.then((entries) => new EarlierTracks(entries));
+    // `offerTrack` gets a failure, if it is ever called.
+    this.#earlier.catch(() => undefined);
   }
 
   /** See `TitleIndex.request`. */

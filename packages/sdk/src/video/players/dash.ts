@@ -3,6 +3,7 @@ import { lastOf } from "../../base/compat.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import { guarded } from "../../platform/guard.ts";
 import type { DashFragmentLoaded, DashPlayer, DashRequest, DashXhrLoader } from "./dash-api.ts";
 import { DashSegmentLoad } from "./dash-loader.ts";
 import { measureDash } from "./dash-quality.ts";
@@ -28,7 +29,11 @@ const EXTENSIONS = hiddenField<DashPlayer, DashExtension>();
  * @throws RivuletError `bad-option` when the player is attached already.
  */
 export function rivuletDash(player: DashPlayer, source: SegmentSource): () => void {
-  if (!isSupported("dash.js", player.getVersion?.())) return () => undefined;
+  return guarded(() => attachDash(player, source)) ?? (() => undefined);
+}
+
+function attachDash(player: DashPlayer, source: SegmentSource): (() => void) | undefined {
+  if (!isSupported("dash.js", player.getVersion?.())) return undefined;
   const extension = EXTENSIONS.get(player) ?? new DashExtension(player);
   EXTENSIONS.set(player, extension);
   return extension.attach(guardedSource(() => source));

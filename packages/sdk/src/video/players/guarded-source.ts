@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { say } from "../../platform/console.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
@@ -13,7 +14,8 @@ export interface GuardedSource extends Required<SegmentSource> {
 }
 
 export function guardedSource(current: CurrentSource): GuardedSource {
-  const report = (error: unknown) => say("own-loader", "The player's own loader takes over:", "warn", error);
+  const report = (error: unknown) =>
+    attempt(() => say("own-loader", "The player's own loader takes over:", "warn", error));
   const guard: GuardedSource["guard"] = (work) => {
     try {
       return work();

@@ -24,7 +24,12 @@ export function hlsConfig(current: CurrentSource): RivuletHlsConfig {
   const players = hiddenField<HlsConfig, Hls>();
   class FragmentLoader extends HlsLoader {
     constructor(config: HlsConfig) {
-      super(config, source, () => players.get(config));
+      try {
+        super(config, source, () => players.get(config));
+      } catch (error) {
+        source.report(error);
+        return new config.loader(config) as FragmentLoader;
+      }
     }
   }
   const attach = (player: Hls): void => {

@@ -1,4 +1,5 @@
 import type Hls from "hls.js";
+import { guarded } from "../../platform/guard.ts";
 import { hlsConfig, installHls, type RivuletHlsConfig } from "./hls-adapter.ts";
 import { type LazySegmentSource, lazySource } from "./lazy-source.ts";
 import type { SegmentSource } from "./segment-source.ts";
@@ -10,11 +11,16 @@ export type { LazySegmentSource, RivuletHlsConfig, SegmentSource };
  * hls.js.
  */
 export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
-  const source = lazySource(given);
-  return hlsConfig(() => source);
+  // With an empty config, hls.js keeps its defaults.
+  return guarded(() => configFor(given)) ?? ({} as RivuletHlsConfig);
 }
 
 /** Attaches every hls.js player that is created from now on. */
 export function installRivuletHls(player: typeof Hls, source: LazySegmentSource): void {
-  installHls(player, rivuletHls(source));
+  guarded(() => installHls(player, configFor(source)));
+}
+
+function configFor(given: LazySegmentSource): RivuletHlsConfig {
+  const source = lazySource(given);
+  return hlsConfig(() => source);
 }

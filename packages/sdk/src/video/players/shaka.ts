@@ -1,6 +1,7 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
+import { guarded } from "../../platform/guard.ts";
 import { guardedSource } from "./guarded-source.ts";
 import { hiddenField } from "./hidden-field.ts";
 import { isSupported, leftToPlayer, sharedRequest } from "./segment-request.ts";
@@ -35,13 +36,17 @@ const ATTACHED = hiddenField<ShakaNetworkingEngine, boolean>();
  * @param shaka the library, when it is not `window.shaka`.
  * @throws RivuletError `bad-option` when there is no library, or the player was destroyed or is attached already.
  */
-export function rivuletShaka(
+export function rivuletShaka(player: ShakaPlayer, source: SegmentSource, shaka?: ShakaLibrary): () => void {
+  return guarded(() => attachShaka(player, source, shaka ?? libraryOfPage())) ?? (() => undefined);
+}
+
+function attachShaka(
   player: ShakaPlayer,
   source: SegmentSource,
-  shaka: ShakaLibrary = libraryOfPage(),
-): () => void {
+  shaka: ShakaLibrary,
+): (() => void) | undefined {
   const { version } = player.constructor as { readonly version?: string };
-  if (!isSupported("Shaka Player", version)) return () => undefined;
+  if (!isSupported("Shaka Player", version)) return undefined;
   const engine = player.getNetworkingEngine();
   if (!engine) throw new RivuletError("bad-option", "This player has been destroyed. Create a new one.");
   if (ATTACHED.get(engine))
@@ -51,17 +56,17 @@ export function rivuletShaka(
     );
   const { SEGMENT } = shaka.net.NetworkingEngine.RequestType;
   const schemePlugin = ShakaSchemePlugin.of(shaka);
-  const guarded = guardedSource(() => source);
+  const safe = guardedSource(() => source);
   /** The loads that are under way. */
   const loads = new Set<ShakaSegmentLoad>();
   /** Whether a request for a segment has reached `load`. */
   const hasReached = new WeakMap<ShakaRequest, boolean>();
-  const quality = guarded.guard(() => new ShakaQuality(player, guarded));
-  const bypasses = new ShakaBypasses(player, guarded);
+  const quality = safe.guard(() => new ShakaQuality(player, safe));
+  const bypasses = new ShakaBypasses(player, safe);
   let isAttached = true;
   /** That of the latest segment. A player that unloads may have forgotten it. */
   let playlist: string | undefined;
-  const pausePrefetch = () => guarded.pausePrefetch(playlist);
+  const pausePrefetch = () => safe.pausePrefetch(playlist);
 
   const sharedLoad = (
     context: ShakaContext | undefined,
@@ -90,7 +95,7 @@ export function rivuletShaka(
     bypasses.onSegment(context, dueMs);
     if (!context?.isPreload) playlist = init.playback?.playlist;
     const load = new ShakaSegmentLoad({
-      source: guarded,
+      source: safe,
       shaka,
       uri,
       init,
@@ -111,17 +116,17 @@ export function rivuletShaka(
     const loadPlainly = () => {
       const operation = schemePlugin.http(...args);
       operation.promise.then(
-        ({ data }) => isAttached && guarded.bypassed(data.byteLength),
+        ({ data }) => isAttached && safe.bypassed(data.byteLength),
         () => undefined,
       );
       return operation;
     };
-    return guarded.guard(() => sharedLoad(context, args, loadPlainly)) ?? loadPlainly();
+    return safe.guard(() => sharedLoad(context, args, loadPlainly)) ?? loadPlainly();
   };
   const onRequest: ShakaRequestFilter = (type, request, context) => {
     // Preloaded streams keep a copy of this filter after it was unregistered.
     if (!isAttached || type !== SEGMENT) return;
-    guarded.guard(() => quality?.onSegment(context));
+    safe.guard(() => quality?.onSegment(context));
     hasReached.set(request, false);
     schemePlugin.handle(request, (...args) => load(context, args));
   };
@@ -137,7 +142,7 @@ export function rivuletShaka(
   engine.registerRequestFilter(onRequest);
   engine.registerResponseFilter(onResponse);
   // Also for `detach`, `destroy` and the next `load`. Shaka's method throws for a player in Vue's reactive state.
-  guarded.guard(() => player.addEventListener?.("unloading", pausePrefetch));
+  safe.guard(() => player.addEventListener?.("unloading", pausePrefetch));
   ATTACHED.set(engine, true);
   return () => {
     if (!isAttached) return;

@@ -1,3 +1,4 @@
+import { guarded } from "../../platform/guard.ts";
 import { type LazySegmentSource, lazySource } from "./lazy-source.ts";
 import type { SegmentSource } from "./segment-source.ts";
 import { attachVideojs, installVideojs } from "./videojs-adapter.ts";
@@ -10,12 +11,15 @@ export type { LazySegmentSource, SegmentSource, VideojsLibrary, VideojsPlayer };
  * @throws RivuletError `bad-option` when `player` is no player, or is attached already.
  */
 export function rivuletVideojs(player: VideojsPlayer, given: LazySegmentSource): () => void {
-  const source = lazySource(given);
-  return attachVideojs(player, () => source);
+  return guarded(() => attachVideojs(player, currentOf(given))) ?? (() => undefined);
 }
 
 /** Attaches all Video.js players, present and future. */
 export function installRivuletVideojs(videojs: VideojsLibrary, given: LazySegmentSource): void {
+  guarded(() => installVideojs(videojs, currentOf(given)));
+}
+
+function currentOf(given: LazySegmentSource): () => SegmentSource {
   const source = lazySource(given);
-  installVideojs(videojs, () => source);
+  return () => source;
 }

@@ -1,2 +1,3 @@
 // All supported browsers have the WebRTC classes without a vendor prefix.
-module.exports = (): typeof globalThis => globalThis;
+// simple-peer calls this while it is imported, which must not throw in an old browser.
+module.exports = (): unknown => (typeof globalThis === "object" ? globalThis : null);
