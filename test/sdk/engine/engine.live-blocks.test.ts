@@ -148,7 +148,8 @@ test("a viewer who may send no range fetches the whole segment for a block that 
     of(stage.effects, "fetch-origin").map(({ whole }) => whole),
     [true],
   );
-  assert.ok(blocks.every(({ atMs }) => atMs <= 500));
+  // Its uplink has all blocks to pass on, so its turn comes later than the first of a viewer who splits.
+  assert.ok(blocks.every(({ atMs }) => atMs > 800 && atMs < 1200));
   assert.deepEqual(sent(stage.effects, "fetching")[0]?.runs, [{ first: 1, count: PIECES }]);
 });
 

@@ -186,7 +186,7 @@ interface TurnFacts {
   readonly isLarge: boolean;
   /** All peers are a long round trip away. */
   readonly isFar: boolean;
-  /** The origin gets no `Range` or ignores it, and sends all blocks at the first turn. */
+  /** The origin gets no `Range` or ignores it, so all blocks share one turn. */
   readonly isWholeOnly: boolean;
   /** The random delay of a viewer in a small audience who has started the same download as a peer. */
   readonly backoffMs: number;
@@ -212,13 +212,14 @@ export function blockTurnsMs(
   const { uploads, request } = SPLIT[isLarge ? "large" : isFar || peersFirstMs ? "tight" : "small"];
   const untilFallbackMs = Math.max(0, firstByteMs);
   const requestMs = request * untilFallbackMs;
-  const count = uploadMs < blocks * requestMs ? Math.max(1, Math.ceil(uploadMs / requestMs)) : blocks;
+  const split = uploadMs < blocks * requestMs ? Math.max(1, Math.ceil(uploadMs / requestMs)) : blocks;
+  const count = isWholeOnly ? 1 : split;
   const middleOf = (turn: number) => ((turn + 1 / 2) * blocks) / count - 1 / 2;
   const passedOnMs = (at: number) => ((1 + uploads * at) * uploadMs) / blocks;
   const turns = Array.from({ length: count }, drawWaitMs)
     .sort((a, b) => a - b)
     .map((waitMs, turn) => waitMs + Math.max(0, passedOnMs(middleOf(turn)) - HEAD_START * untilFallbackMs));
-  const order = isWholeOnly ? turns.slice(0, 1) : shuffle(turns, random);
+  const order = shuffle(turns, random);
   return Array.from({ length: blocks }, (_, at) => order[Math.floor((at * order.length) / blocks)] as number);
 }
 
