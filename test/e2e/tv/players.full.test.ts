@@ -94,20 +94,11 @@ for (const [player, body] of Object.entries(BY_TAGS)) {
     const dist = await buildWithVite(t, {
       ...FOR_TVS,
       "index.html": `${HEAD}<script type="module" src="/main.js"></script>`,
-      "main.js": stage.local(forTvs(exampleOf(player, "js"))),
+      "main.js": stage.local(exampleOf(player, "js").replace("new shaka.Player();", `$&${SHAKA_BUFFER}`)),
       "peers.js": stage.local(PEERS_MODULE),
     });
     await assertPassedOn(t, stage, await stage.serve(dist));
   });
-}
-
-/** Top-level `await` came with Chromium 89. */
-function forTvs(recipe: string): string {
-  const imports = recipe.match(/^import .*\n/gm)?.join("");
-  const body = recipe
-    .replace(/^import .*\n|^export /gm, "")
-    .replace("await player.load", `${SHAKA_BUFFER}\n$&`);
-  return `${imports}(async () => {${body}})();`;
 }
 
 test("a video goes from Firefox to Chromium 87 and back", async (t) => {
