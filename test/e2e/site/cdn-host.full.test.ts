@@ -7,6 +7,7 @@ import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
 import { pieceBytesFor } from "#sdk/content/manifest.ts";
+import { PLAYERS } from "#sdk/platform/store/indexeddb-records.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -115,6 +116,8 @@ for (const [whose, name] of [
     await page.evaluate(
       `video = document.querySelector('[src$="${name}"]'), video.play().then(() => video.pause())`,
     );
+    // Browsers stop an idle Service Worker, which has saved its players by then.
+    await waitFor(async () => (await records({ page })).includes(PLAYERS));
     const session = await page.createCDPSession();
     await session.send("ServiceWorker.enable");
     const after = async (action: string, state: string) => {
