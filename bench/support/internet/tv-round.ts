@@ -20,14 +20,15 @@ import { assertPlayed, LIVE } from "./video-rounds.ts";
 import { Visitor } from "./visitor.ts";
 
 const SLOWDOWN = 6;
-/** What the TV reports, on any machine. Rivulet's CPU limit depends on it. */
-const CORES = 4;
-const PEERS = 3;
+/** The two that only download need more than the first one's uplink leaves, so the TV has to upload. */
+const PEERS = ["desktop", "phone", "phone"];
 const SEGMENT_SECONDS = 4;
 /** Cheap to decode, but above the size from which Rivulet watches the CPU. */
 const RENDITION = { name: "main", width: 1024, height: 576, videoBitsPerSecond: 4_000_000 };
 /** For the first playlist, and for the time in which the viewers join. */
 const EXTRA_SEGMENTS = LIVE.windowSegments + 10;
+/** Such a video is not drawn, and limits no sharing. */
+const OFFSCREEN = "position: fixed; top: 100%";
 const MEMORY_SAMPLES = 10;
 /** Buffers and caches fill during the first samples. */
 const FILLING_SAMPLES = 2;
@@ -40,7 +41,7 @@ interface MemorySample {
   readonly uncollectedMB: number;
 }
 
-/** A TV with a slow main thread joins three desktops that watch a live stream. */
+/** A TV with a slow main thread joins three others who watch a live stream. */
 export async function tvRound(
   { site, network }: InternetStage,
   player: "mapped" | "plain",
@@ -55,20 +56,21 @@ export async function tvRound(
     renditions: [RENDITION],
   });
   const folder = site.newFolder(true);
-  const tags = player === "plain" ? "" : `${scriptTag(undefined)}<script src="/rivulet-hls.js"></script>`;
-  const html = (style: string) =>
+  const tags = (attributes: string) =>
+    player === "plain" ? "" : `${scriptTag(undefined, attributes)}<script src="/rivulet-hls.js"></script>`;
+  const html = (style: string, attributes = "") =>
     `${PAGE_HEAD}<video muted autoplay style="${style}" data-playlist="${site.cdnUrl}${folder}/index.m3u8"></video>
-    <script src="/hls.min.js"></script>${tags}<script type="module" src="/tv-player.js"></script>`;
+    <script src="/hls.min.js"></script>${tags(attributes)}<script type="module" src="/tv-player.js"></script>`;
   site.publish("/hls.min.js", readFileSync(HLS));
   site.publish("/tv-player.js", await bundlePage(new URL("page/tv-player.ts", import.meta.url), {}));
   site.publish(`${folder}-tv.html`, html("width: 320px"));
-  // Offscreen, a video is not drawn, and limits no sharing.
-  site.publish(`${folder}-peer.html`, html("position: fixed; top: 100%"));
+  site.publish(`${folder}-desktop.html`, html(OFFSCREEN));
+  site.publish(`${folder}-phone.html`, html(OFFSCREEN, 'data-upload="off"'));
 
   const peers = [];
-  while (peers.length < PEERS) {
+  for (const kind of PEERS) {
     const visitor = await Visitor.launch(network.addHome(), site, `1-${cpus().length - 1}`);
-    peers.push({ visitor, tab: await visitor.newTab() });
+    peers.push({ visitor, tab: await visitor.newTab(), path: `${folder}-${kind}.html` });
   }
   const home = network.addHome();
   const tv = await launchChromium87({
@@ -81,11 +83,8 @@ export async function tvRound(
   const { windowSegments, staggerMs } = LIVE;
   const channel = await liveChannel({ media, folder: join(site.root, folder), windowSegments });
   await channel.start();
-  for (const { tab } of peers) await Promise.all([tab.visit(`${folder}-peer.html`), pause(staggerMs)]);
+  for (const { tab, path } of peers) await Promise.all([tab.visit(path), pause(staggerMs)]);
 
-  await page.evaluateOnNewDocument(
-    `Object.defineProperty(navigator, "hardwareConcurrency", { value: ${CORES} })`,
-  );
   await page.emulateCPUThrottling(SLOWDOWN);
   await page.goto(`${SITE_URL}${folder}-tv.html`);
   const joinedAt = channel.published.length;
@@ -100,10 +99,12 @@ export async function tvRound(
     storageMB: folderBytes(join(tv.profile, "storage")) / 1e6,
     httpCacheMB: folderBytes(join(tv.profile, "cache")) / 1e6,
   };
-  const slowdown = await measureSlowdown(page);
-  await Promise.all([tv.close(), channel.stop(), ...peers.map(({ visitor }) => visitor.close())]);
+  const said = new Set(consoleLines);
+  await Promise.all([channel.stop(), ...peers.map(({ visitor }) => visitor.close())]);
   await pause(SETTLE_MS);
-  for (const line of new Set(consoleLines)) console.log(`  console of the TV: ${line}`);
+  const slowdown = await measureSlowdown(page);
+  await tv.close();
+  for (const line of said) console.log(`  console of the TV: ${line}`);
   for (const name of ["heapMB", "rendererMB"] as const)
     console.log(`  ${name} over time: ${memory.map((sample) => sample[name].toFixed(1)).join(" ")}`);
   assertPlayed([report]);
@@ -120,7 +121,7 @@ export async function tvRound(
     droppedPercent: (100 * report.droppedFrames) / report.frames,
     firstFrameMs: Math.round(report.firstFrameMs ?? 0),
     offload: 1 - site.sentBytes({ paths, address: home.address }) / streamBytes,
-    audienceOffload: 1 - site.sentBytes({ paths }) / streamBytes / (PEERS + 1),
+    audienceOffload: 1 - site.sentBytes({ paths }) / streamBytes / (PEERS.length + 1),
     uploadedMB: report.uploadedBytes / 1e6,
     limitedShare: report.limitedMs / report.openMs,
     threadBusy: (1000 * busySeconds) / report.openMs,
