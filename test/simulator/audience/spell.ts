@@ -81,7 +81,7 @@ class StarvedPage {
   /** As the client's `cpu` plugin, with its meter and governor. */
   limitByCpu(shares: boolean): void {
     const { queue, player, spell } = this.#parts;
-    const [meter, governor] = [new StrainMeter(CORES), new CpuGovernor()];
+    const [meter, governor] = [new StrainMeter({ hardwareConcurrency: CORES }), new CpuGovernor()];
     const quality = { frames: 0, droppedFrames: 0, hasWaited: false, isInterrupted: false };
     // It has played smoothly before.
     for (let nowMs = queue.now - 3 * second; nowMs < queue.now; nowMs += SAMPLE_EVERY_MS) {

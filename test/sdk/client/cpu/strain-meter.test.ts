@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SAMPLE_EVERY_MS, StrainMeter, type VideoSample } from "#sdk/client/cpu/strain-meter.ts";
+import { TVS } from "../../../support/platform/user-agents.ts";
 
 /** What differs from smooth playback in one sample, which has six frames. */
 type Step = Partial<Pick<VideoSample, "bufferMs" | "hasWaited" | "isInterrupted">> & {
@@ -13,8 +14,8 @@ const LATE = { lateMs: 60 };
 const SMOOTH = times(30);
 
 /** The kinds of strain that are reported, in order. */
-function strains(steps: readonly Step[], cores = 2): string[] {
-  const meter = new StrainMeter(cores);
+function strains(steps: readonly Step[], cores = 2, userAgent = ""): string[] {
+  const meter = new StrainMeter({ hardwareConcurrency: cores, userAgent });
   const totals = { nowMs: 0, frames: 0, droppedFrames: 0 };
   const all = steps.map(({ lateMs = 0, drops = 0, ...rest }) => {
     totals.nowMs += SAMPLE_EVERY_MS + lateMs;
@@ -32,6 +33,12 @@ test("late timers warn before a frame is lost", () => {
 test("with many cores, a page's own scripts are no warning unless they fill the main thread", () => {
   assert.deepEqual(strains([...SMOOTH, ...times(7, LATE)], 8), []);
   assert.deepEqual(strains([...SMOOTH, ...times(8, LATE)], 8), ["busy"]);
+});
+
+test("a TV is warned only by a full main thread, or by playback that suffers", () => {
+  assert.deepEqual(strains([...SMOOTH, ...times(7, LATE)], 4, TVS.lg), []);
+  assert.deepEqual(strains([...SMOOTH, ...times(8, LATE)], 4, TVS.lg), ["busy"]);
+  assert.deepEqual(strains([...SMOOTH, { hasWaited: true }, LATE, LATE], 4, TVS.lg), ["overloaded"]);
 });
 
 test("a stall with a full buffer, or dropped frames, are overload if timers are late too", () => {

@@ -1,5 +1,6 @@
 import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
+import { type DeviceLike, isTv } from "../../platform/device.ts";
 
 /** `busy`: the CPU has little headroom left. `overloaded`: playback suffers from that. */
 export type Strain = "busy" | "overloaded";
@@ -25,6 +26,10 @@ const WINDOW_SAMPLES = 10;
 const LATE_MS = 30;
 /** One late timer is a long task of the page. */
 const MIN_LATE_SAMPLES = 2;
+/** For a browser that does not say. */
+const ASSUMED_CORES = 4;
+/** A TV decodes in hardware, and each arriving segment delays a few timers. Only a main thread that stays full is a warning there. */
+const TV_LATE_SAMPLES = 8;
 /** After a longer delay the device has slept, or the page was frozen. */
 const MAX_LATE_MS = 2 * second;
 
@@ -49,9 +54,10 @@ export class StrainMeter {
   #steadyAt = 0;
   #usualDroppedShare: number | undefined;
 
-  /** The more `cores`, the less a busy main thread says about the decoder: it is then the page's own scripts. */
-  constructor(cores: number) {
-    this.#busyFromSamples = Math.max(MIN_LATE_SAMPLES, cores);
+  /** The more cores, the less a busy main thread says about the decoder: it is then the page's own scripts. */
+  constructor(device: DeviceLike & { readonly hardwareConcurrency?: number }) {
+    const cores = device.hardwareConcurrency || ASSUMED_CORES;
+    this.#busyFromSamples = Math.max(isTv(device) ? TV_LATE_SAMPLES : MIN_LATE_SAMPLES, cores);
   }
 
   add(sample: VideoSample): Strain | undefined {

@@ -16,9 +16,6 @@ const MAX_SMALL_PIXELS = 960 * 540;
 /** The exception: ABR may have switched these down because they dropped frames. */
 const strained = new WeakSet<HTMLVideoElement>();
 
-/** For a browser that does not say. */
-const ASSUMED_CORES = 4;
-
 /**
  * Reports the strain that this page's videos show to the origin's other tabs, and both that and theirs to `onStrain`.
  * Returns a function that stops it. Outside a page it does nothing.
@@ -64,7 +61,7 @@ function sampleVideo(
   report: (strain: Strain) => void,
   onEnd: () => void,
 ): () => void {
-  const meter = new StrainMeter(navigator.hardwareConcurrency || ASSUMED_CORES);
+  const meter = new StrainMeter(navigator);
   const events = new Set<string>();
   const types = ["waiting", ...INTERRUPTIONS];
   const note = ({ type }: Event) => events.add(type);
