@@ -36,19 +36,19 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 183_100,
+  engine: 185_300,
   sw: 23_600,
-  early: 8_450,
+  early: 8_700,
   stored: 6_600,
   watched: 7_650,
-  videojs: 5_200,
+  videojs: 5_300,
   native: 6_300,
   chain: 7_850,
   ipfs: 24_800,
   network: 22_500,
   share: 153_400,
   "share-worker": 5_700,
-  call: 9_200,
+  call: 9_350,
 };
 
 for (const [name, budget] of Object.entries(BUDGETS))

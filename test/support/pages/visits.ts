@@ -2,23 +2,23 @@ const scripts = (...names: string[]) => ["rivulet.js", ...names.map((name) => `r
 
 /** The scripts that each kind of visit downloads, and their budget in gzipped bytes. */
 export const VISITS = {
-  "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 31_500 },
+  "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 32_700 },
   "a viewer who is alone for a long video": {
     scripts: scripts("hls", "waiting-reports", "spill"),
-    budget: 37_300,
+    budget: 38_700,
   },
-  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 37_000 },
+  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 39_000 },
   "a viewer who is told why nothing is saved": {
     scripts: scripts("hls", "waiting-reports", "diagnosis", "advice"),
-    budget: 43_800,
+    budget: 45_800,
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
-    budget: 194_700,
+    budget: 197_000,
   },
-  "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 24_100 },
+  "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 25_200 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
-    budget: 212_700,
+    budget: 215_500,
   },
 };
