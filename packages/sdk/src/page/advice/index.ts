@@ -31,7 +31,9 @@ export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   const [first] = rankCauses({ found, originBytes, content: notes.segment ? "video" : files });
   // A visitor's tabs are nothing for the owner to fix.
   notes.cause = CAUSES.find((name) => name === first?.cause && name !== "own-tabs");
-  if (!first || logged.some((advice) => advice === first)) return found;
+  // The manifest service's error may have had the same fix.
+  if (!first || logged.some((one) => one === first || (first.fix && one.fix.endsWith(first.fix))))
+    return found;
   const isIdle = symptoms.looksWithPeers >= LOOKS_FOR_PEERS && peerBytes + uploadedBytes === 0;
   const { cause, why, fix } = first;
   const text = `${peerBytes > 0 ? "Little" : "Nothing"} comes from peers (${cause}). ${why} ${fix}`;

@@ -1,0 +1,28 @@
+import "#test/support/own-process.ts";
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { pageNotes } from "#sdk/client/page-notes.ts";
+import { statsOf } from "#sdk/client/stats/statistics.ts";
+import { advise } from "#sdk/page/advice/index.ts";
+import { Probes } from "#sdk/page/advice/probes.ts";
+import { asProblem } from "#sdk/protocol/advice/problems.ts";
+import { serviceRefused, urlsDiffer } from "#sdk/protocol/advice/server-advice.ts";
+
+test("a fix that the manifest service's error has given is not repeated, and its cause is still reported", async (t) => {
+  const advice = urlsDiffer("--manifest-ignore-query session");
+  t.mock.method(Probes.prototype, "service", async () => advice);
+  const warn = t.mock.method(console, "warn", () => undefined);
+  pageNotes().segment = { url: "https://cdn.example/1.ts", playback: { dueInMs: 0 } };
+  const adviseAfter = (message: string) =>
+    advise({
+      rivulet: { stats: statsOf({}) },
+      page: { options: {} },
+      problems: [asProblem("segments-unlisted", serviceRefused(502, message))],
+      looksWithPeers: 2,
+    } as never);
+
+  await adviseAfter(`${advice.why} ${advice.fix}`);
+  assert.deepEqual([warn.mock.callCount(), pageNotes().cause], [0, "urls-differ"]);
+  await adviseAfter("The segment is not in the folder.");
+  assert.equal(warn.mock.callCount(), 1);
+});
