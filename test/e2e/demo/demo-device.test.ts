@@ -36,8 +36,11 @@ describe("the demo's device page", () => {
       text,
       /Upload to peers Yes, but off by default The test peer received 524 kB.*metered: "ignore"/,
     );
+    // The status is 0 while a probe has no response yet.
     assert.deepEqual(
-      site.origin.log.requests().filter(({ path, status }) => path.endsWith(".bin") && status !== 404),
+      site.origin.log
+        .requests()
+        .filter(({ path, status }) => path.endsWith(".bin") && ![0, 404].includes(status)),
       [],
     );
     for (const path of ["/video.html", "/share.json", "/build/../index.html"])
