@@ -1,22 +1,15 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { root } from "../../../scripts/root.mjs";
 import { freePort } from "../../support/free-port.ts";
-import { LiveChannel } from "../../support/live-channel.ts";
 import { CliProcess } from "../../support/signaling/cli-process.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
-import { SEGMENT_SECONDS, tsPlaylist, tsSegment } from "./support/hls-segments.ts";
-import {
-  assertSharedLive,
-  pausedPlayer,
-  playNewest,
-  untilAtEdge,
-  WINDOW_SEGMENTS,
-} from "./support/live-viewers.ts";
+import { liveStreamIn } from "./support/live-folder.ts";
+import { assertSharedLive, pausedPlayer, playNewest, untilAtEdge } from "./support/live-viewers.ts";
 
 const [VIDEO = ""] = /^### Video$.*?^##/ms.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
 const [, FLAGS = ""] = /^npx rivulet-signal (.*?)```/ms.exec(VIDEO) ?? [];
@@ -24,17 +17,7 @@ const [TAGS = ""] = /(<script src=.*\n)+/.exec(VIDEO) ?? [];
 
 test("with the README's command and tags, two viewers share a live stream", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "rivulet-video-"));
-  const channel = new LiveChannel({
-    segmentSeconds: SEGMENT_SECONDS,
-    windowSegments: WINDOW_SEGMENTS,
-    segment: (number) => ({ name: `s${number}.ts`, bytes: tsSegment(number) }),
-    playlist: (names, first) => tsPlaylist(names, { first, ended: false }),
-    write(name, bytes) {
-      writeFileSync(join(folder, "next"), bytes);
-      renameSync(join(folder, "next"), join(folder, name));
-    },
-  });
-  await channel.add(WINDOW_SEGMENTS);
+  const channel = await liveStreamIn(folder);
   const cdn = await startTestOrigin({ mounts: { "/video/": folder } });
   t.after(() => cdn.close());
   const { site, visit } = await openCdnStage(t, { mounts: {}, files: {}, playlists: {} });
