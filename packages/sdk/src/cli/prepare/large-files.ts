@@ -5,6 +5,7 @@ import { mediaTypeOf } from "../../base/http.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { isCompressedCopy } from "../decoded-files.ts";
 import { absoluteUrlsIn, absoluteUrlsOf, mayNameData } from "../routes/absolute-urls.ts";
+import { isOfPlayer } from "../routes/element-requests.ts";
 import { attributeOf, type Element, type HtmlPage, textOf } from "./html-page.ts";
 import { DOWNLOAD } from "./marks.ts";
 import type { PageUrls } from "./page-urls.ts";
@@ -35,6 +36,8 @@ export interface PageLoads {
   readonly paths: readonly string[];
   readonly files: readonly ListedFile[];
   readonly hasMedia: boolean;
+  /** A player, or a `<source>` of one, names one of them by `data-rivulet`. */
+  readonly hasMarkedPlayer: boolean;
   /** The scripts that may load them. */
   readonly scripts: readonly Element[];
   /** The URLs with a host, in the markup and in those scripts, that may name them. */
@@ -69,7 +72,7 @@ export class LargeFiles {
   /** `own`: Rivulet's tags of an earlier run. */
   loadsOf(page: HtmlPage, path: string, urls: PageUrls, own: readonly Element[]): PageLoads {
     if (this.#byPath.size === 0)
-      return { paths: [], files: [], hasMedia: false, scripts: [], absoluteUrls: [] };
+      return { paths: [], files: [], hasMedia: false, hasMarkedPlayer: false, scripts: [], absoluteUrls: [] };
     const elements = page.elements.filter((one) => !own.includes(one) && mayNameData(one));
     const scripts = elements.filter(isExecuted);
     const folder = path.slice(0, path.lastIndexOf("/") + 1);
@@ -96,6 +99,9 @@ export class LargeFiles {
       paths: withFolders(files).slice(0, MAX_NAMED),
       files,
       hasMedia: files.some(isMedia),
+      hasMarkedPlayer: elements
+        .filter(isOfPlayer)
+        .some((one) => this.#byPath.has(urls.fileOf(attributeOf(one, "data-rivulet") ?? "") ?? "")),
       scripts: usable.every(isMedia) ? naming : scripts,
       absoluteUrls: elements.flatMap((element) => [
         ...absoluteUrlsOf(element),

@@ -38,6 +38,11 @@ function urlsOf(element: Element): string[] {
   return url ? [url] : [];
 }
 
+/** Whether it is a player, or a `<source>` of one. */
+export function isOfPlayer(element: Element): boolean {
+  return isPlayer(element.tagName === "source" ? element.parentNode : element);
+}
+
 function isPlayer(node: Element["parentNode"]): boolean {
   return node?.nodeName === "video" || node?.nodeName === "audio";
 }
