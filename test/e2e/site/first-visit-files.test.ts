@@ -63,7 +63,6 @@ for (const [browser, host] of casesOf(HOSTS))
   test(`${browser}: what a page loads from ${host ? "a CDN" : "its host"} as it opens comes from a peer, unseen, and is not downloaded again`, async (t) => {
     const loads = casesOf([
       ["a.data", DATA, `byFetch("${host}a.data")`],
-      ["b.data", bytesOf(LARGE_BYTES, 2), `byXhr("${host}b.data", "arraybuffer")`],
       ["c.wasm", wasmOf(LARGE_BYTES), `byWasm("${host}c.wasm")`],
     ] as const);
     const files = Object.fromEntries(loads.map(([name, bytes]) => [name, bytes]));
@@ -105,50 +104,35 @@ for (const browser of BROWSERS)
   fullTest(
     `${browser}: a lone visitor's page sees its requests end as without Rivulet, and sends the same ones`,
     async (t) => {
-      const calls = ["data", "cut", "missing", "down"].flatMap((name) => [
-        `byFetch("${name}.data")`,
-        `byXhr("${name}.data?xhr", "${name === "data" ? "blob" : "arraybuffer"}")`,
-      ]);
-      const ended = [
-        ...["abort", "reopen"].map((end) => `byXhr("stalled.data?${end}", "arraybuffer", "${end}")`),
-        'byXhr("late.data", "arraybuffer", "timeout")',
-      ];
+      const calls = ["data", "cut", "missing", "down"].map((name) => `byFetch("${name}.data")`);
       const others = [
         'byFetch("stalled.data", "abort")',
         'byFetch("data.data?byob", "byob")',
         'byWasm("c.wasm", "stack")',
+        'byXhr("data.data?xhr")',
       ];
       const files = Object.fromEntries(
-        ["data", "cut", "missing", "down", "stalled", "late"].map((name) => [`${name}.data`, DATA]),
+        ["data", "cut", "missing", "down", "stalled"].map((name) => [`${name}.data`, DATA]),
       );
       const site = await openSite(t, browser, {
         ...files,
         "c.wasm": wasmOf(LARGE_BYTES),
-        "index.html": pageOf(...calls, ...ended, ...others),
+        "index.html": pageOf(...calls, ...others),
       });
       site.origin.faults
         .set("/cut.data", { cutAfterBytes: 2 * MIB })
         .set("/missing.data", { status: 404 })
         .set("/down.data", { down: true })
-        .set("/stalled.data", { stallAfterBytes: 2 * MIB })
-        .set("/late.data", { stallAfterBytes: 2 * MIB });
+        .set("/stalled.data", { stallAfterBytes: 2 * MIB });
       const visit = async (path: string) => {
         site.origin.log.reset();
         const seen = await seenBy(site.visit(path));
         // Browsers repeat a request whose connection was dropped, as often as they have connections.
         const requests = site.origin.log.requests().filter((one) => /(?<!down)\.(data|wasm)$/.test(one.path));
-        // Firefox sends its own Priority header with `fetch`, and none with an XMLHttpRequest.
-        const all = requests.map(({ path, headers }) =>
-          JSON.stringify(
-            [path, { ...headers, referer: Boolean(headers.referer), priority: undefined }],
-            sortedKeys,
-          ),
+        const sent = requests.map(({ path, headers }) =>
+          JSON.stringify([path, { ...headers, referer: Boolean(headers.referer) }], sortedKeys),
         );
-        // The timeout may end its request while that is still queued in the browser. Otherwise it is like the stalled ones.
-        const [late, ...repeated] = all.filter((one) => one.includes("/late.data"));
-        assert.deepEqual(repeated, []);
-        if (late) assert.ok(all.includes(late.replace("/late.data", "/stalled.data")), late);
-        return { seen, sent: all.filter((one) => one !== late).sort() };
+        return { seen, sent: sent.sort() };
       };
       assert.deepEqual(await visit("/index.html"), await visit("/index.plain.html"));
     },
@@ -309,7 +293,7 @@ fullTest(
     const site = await openSite(
       t,
       "Chromium",
-      { "a.data": DATA, "index.html": pageOf('byXhr("a.data", "blob")') },
+      { "a.data": DATA, "index.html": pageOf('byFetch("a.data")') },
       { flags },
     );
     await site.holder(["/a.data"]);

@@ -65,7 +65,7 @@ async function openLibrarySite(t: TestContext, { browser, page, order, hasCdn }:
 }
 
 async function compare(t: TestContext, given: Case) {
-  const { browser, page: library, order, hasCdn } = given;
+  const { browser, page: library, hasCdn } = given;
   const site = await openLibrarySite(t, given);
   const path = `/${library.file}`;
   const isMedia = library.file === "film.mp4";
@@ -101,8 +101,7 @@ async function compare(t: TestContext, given: Case) {
   await alone.close();
 
   await site.holder([path]);
-  const shares = library.shares?.includes(order);
-  if (shares) site.stall([path]);
+  if (library.isShared) site.stall([path]);
   else site.origin.log.reset();
   const withPeer = await open("/index.html");
   await assertPlain(withPeer, "with a peer");
@@ -112,7 +111,7 @@ async function compare(t: TestContext, given: Case) {
     ),
   );
   await assertPlain(withPeer, "with an engine");
-  if (shares) assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
+  if (library.isShared) assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
 
   await withPeer.goto("about:blank");
   await assertPlain(await open("/index.html", withPeer.browserContext()), "on a return");
@@ -130,7 +129,6 @@ const CASES: readonly Case[] = [
   ),
   ...inFirefox.map((page) => ({ ...USUAL, page, browser: "Firefox" as const })),
   { ...USUAL, page: named("Sentry, by fetch"), hasCdn: true },
-  { ...USUAL, page: named("axios"), hasCdn: true },
   { ...USUAL, page: named("Video.js"), hasCdn: true },
   { ...USUAL, page: named("Video.js"), hasCdn: true, browser: "Firefox" },
 ];

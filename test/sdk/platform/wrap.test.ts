@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isNative, wrap } from "#sdk/platform/wrap.ts";
+import { wrap } from "#sdk/platform/wrap.ts";
 
 const fail = (): never => assert.fail("a fault of the wrapper");
 
@@ -37,19 +37,4 @@ test("a missing or frozen method is left alone", () => {
   const frozen = Object.freeze({ add: () => 1 });
   for (const owner of [undefined, {}, frozen]) wrap(owner, "add", () => 2);
   assert.equal(frozen.add(), 1);
-});
-
-test("a method counts as native under our wrappers, and not under a library's", () => {
-  const { max } = Math;
-  const disguised = Object.assign(() => max(), { toString: () => String(max) });
-  const wrapped = (method: () => number) => {
-    const owner = { max: method };
-    wrap(owner, "max", (original) => original());
-    return owner.max;
-  };
-  const methods = [max, wrapped(wrapped(max)), new Proxy(wrapped(max), {}), wrapped(disguised), () => max()];
-  assert.deepEqual(
-    methods.map((method) => isNative({ max: method }, "max")),
-    [true, true, false, false, false],
-  );
 });

@@ -8,7 +8,6 @@ import { KeptDownloads } from "../site/early/kept-downloads.ts";
 import { LargeFiles } from "../site/early/large-files.ts";
 import { EARLY_SCRIPT, type EarlyScript, earlyScript } from "../site/early/link.ts";
 import { holdPlayers } from "../site/early/players.ts";
-import { watchXhrs } from "../site/early/xhr.ts";
 
 /*
  * `rivulet-early.js`, for pages that load a large file as they open. It runs before the page's own scripts, and keeps those
@@ -38,7 +37,6 @@ function start(dataset: DOMStringMap, isFirstScript: boolean): void {
 
   const downloads = new KeptDownloads();
   watchFetches({ files, patience, onDownload: (download) => downloads.add(download) });
-  watchXhrs(files);
   const { worker } = dataset;
   // Safari's players decide for themselves when to load.
   const hasPlayers = worker && !navigator.vendor.startsWith("Apple");

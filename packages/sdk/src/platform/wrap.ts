@@ -57,13 +57,6 @@ export function wrapAccessor<Self, Arguments extends unknown[], Result>(
   if (descriptor) Reflect.defineProperty(owner, name, descriptor);
 }
 
-/** False if a library has wrapped the method. Those that fake its source text leave a property on their function. */
-export function isNative(owner: object, name: string): boolean {
-  const method: object = Object(Reflect.get(owner, name));
-  const source = new RegExp(`^function ${name}\\(\\) \\{\\s*\\[native code\\]`);
-  return source.test(String(method)) && Reflect.ownKeys(method).length === 2;
-}
-
 /** That of the objects which `new XMLHttpRequest()` returns. A library may have replaced the class with a plain function. */
 export function xhrPrototype(): object | undefined {
   return attempt(() => {

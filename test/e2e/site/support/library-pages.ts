@@ -7,13 +7,11 @@ export interface LibraryPage {
   readonly code: string;
   readonly body?: string;
   readonly file: "film.mp4" | "a.data";
-  /** Where a first visit gets a download from a peer: with the library `before` Rivulet's tags, or `after` them. */
-  readonly shares?: readonly Order[];
+  /** A first visit gets the download from a peer. */
+  readonly isShared?: boolean;
 }
 
 export type Order = "after" | "before";
-
-const BOTH: readonly Order[] = ["after", "before"];
 
 /** What a page can observe of its players, apart from the events whose number depends on the network. */
 export const RECORDER = `<script>
@@ -85,28 +83,26 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     library: SENTRY,
     code: `fetch("a.data").then(({ body }) => digestOf(body)).then((digest) => finish([digest, ${BREADCRUMBS}]))`,
     file: "a.data",
-    shares: BOTH,
+    isShared: true,
   },
   {
     name: "Pace, by fetch",
     library: PACE,
     code: `fetch("a.data").then((response) => response.blob()).then(${AFTER_PACE})`,
     file: "a.data",
-    shares: BOTH,
+    isShared: true,
   },
   {
     name: "Pace, by XMLHttpRequest",
     library: PACE,
     code: `byXhr("a.data").then(${AFTER_PACE})`,
     file: "a.data",
-    shares: BOTH,
   },
   {
     name: "Sentry, by XMLHttpRequest",
     library: SENTRY,
     code: `byXhr("a.data").then(digestOf).then((digest) => finish([digest, ${BREADCRUMBS}]))`,
     file: "a.data",
-    shares: ["after"],
   },
   {
     name: "Plyr",
@@ -210,7 +206,6 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
         }),
       )`,
     file: "a.data",
-    shares: ["after"],
   },
   {
     name: "axios",
@@ -218,15 +213,12 @@ export const LIBRARY_PAGES: readonly LibraryPage[] = [
     code: `axios.get("a.data", { responseType: "arraybuffer" })
       .then(async ({ status, headers, data }) => finish([status, headers["content-type"], await digestOf(data)]))`,
     file: "a.data",
-    shares: BOTH,
   },
   {
     name: "jQuery",
     library: JQUERY,
-    // It sends X-Requested-With, by which servers choose responses.
     code: `$.ajax("a.data", { xhrFields: { responseType: "blob" } })
       .then(async (data, status) => finish([status, await digestOf(data)]))`,
     file: "a.data",
-    shares: [],
   },
 ];

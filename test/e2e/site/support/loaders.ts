@@ -35,43 +35,13 @@ async function byFetch(url, how) {
   return seen;
 }
 
-/** end: "abort" or "reopen" at the first progress event, or "timeout". */
-function byXhr(url, responseType, end) {
-  const xhr = new XMLHttpRequest();
-  const events = [];
-  const note = (text) => events.includes(text) || events.push(text);
-  let loadedBefore = 0;
-  return new Promise((resolve) => {
-    const finish = async () => {
-      const { readyState, status, statusText, responseURL, response } = xhr;
-      const headers = xhr.getAllResponseHeaders().split("\\r\\n").filter(isLasting).sort();
-      const body = response instanceof Blob ? await response.arrayBuffer() : response;
-      const head = { status, statusText, responseURL, headers, etag: xhr.getResponseHeader("ETag") };
-      const result = { ...head, type: response?.type, sha256: body && (await sha256Of(body)) };
-      // Against the standard, Firefox keeps the URL and the headers of a request that has failed.
-      const isLeftOver = status === 0 && navigator.userAgent.includes("Firefox");
-      resolve({ events, readyState, status, ...(!isLeftOver && result) });
-    };
-    // Whether data arrives before a timeout or an error depends on timing.
-    const isSteady = end !== "timeout" && !url.includes("cut");
-    xhr.onreadystatechange = () => (isSteady || xhr.readyState % 3 === 1) && note("state " + xhr.readyState + " " + xhr.status);
-    for (const type of ["loadstart", "load", "error", "abort", "timeout", "loadend"])
-      xhr.addEventListener(type, ({ loaded, total }) => note(type === "load" ? type + " " + loaded + "/" + total : type));
-    xhr.onprogress = ({ loaded, total, lengthComputable }) => {
-      if (loaded < loadedBefore) note("progress went back");
-      loadedBefore = loaded;
-      if (isSteady && loaded > 0) note("progress of " + total + " " + lengthComputable);
-      if (end === "abort") xhr.abort();
-      if (end !== "reopen") return;
-      xhr.open("GET", "/empty.html");
-      finish();
-    };
-    xhr.onloadend = () => setTimeout(finish);
-    xhr.open("GET", url);
-    xhr.responseType = responseType;
-    if (end === "timeout") xhr.timeout = 500;
-    xhr.send();
-  });
+/** Its own properties would be those of an imitation. */
+async function byXhr(url) {
+  const xhr = Object.assign(new XMLHttpRequest(), { responseType: "arraybuffer" });
+  xhr.open("GET", url);
+  xhr.send();
+  await new Promise((resolve) => (xhr.onloadend = resolve));
+  return { status: xhr.status, own: Object.getOwnPropertyNames(xhr), sha256: await sha256Of(xhr.response) };
 }
 
 /** With "stack", also whether a trap names the module's URL, as it does only for the browser's own response. */

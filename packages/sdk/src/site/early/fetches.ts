@@ -66,11 +66,7 @@ export function watchFetches(parts: FetchParts): void {
 }
 
 /** Undefined unless it is a plain request for a whole file that the tag names. */
-export function largeRequest(
-  files: LargeFiles,
-  input: RequestInfo | URL,
-  init?: RequestInit,
-): Request | undefined {
+function largeRequest(files: LargeFiles, input: RequestInfo | URL, init?: RequestInit): Request | undefined {
   const given = isInstance(input, Request) ? input : undefined;
   // A copy of a request would take its body.
   if (!files.has(given?.url ?? String(input)) || !/^get$/i.test(init?.method ?? given?.method ?? "GET"))
