@@ -10,7 +10,7 @@ import { ResponseRate } from "./response-rate.ts";
 const MAX_UNREAD_BYTES = 24 * MIB;
 const READ_AHEAD_PAUSE_MS = 100;
 
-const BODY_READERS = ["arrayBuffer", "blob", "bytes", "json", "text"].filter(
+const BODY_READERS = ["arrayBuffer", "blob", "bytes", "formData", "json", "text"].filter(
   (name) => name in Response.prototype,
 );
 
@@ -195,13 +195,19 @@ export class Download {
   /** Gives a constructed response, and its clones, what only a fetched one has. */
   #likeHead(response: Response): Response {
     const { url, type, redirected, headers } = this.head;
-    const native = (name: string) => Reflect.get(Response.prototype, name).call(response);
+    const { signal } = this.request;
+    const native = (name: string, self: Response) => Reflect.get(Response.prototype, name).call(self);
     // Browsers replace the error of a constructed body with a TypeError of their own.
     const ownError = (error: unknown) => Promise.reject(this.#end?.error ?? error);
+    const reader = (name: string) =>
+      function (this: Response) {
+        if (this.bodyUsed || this.body?.locked) return native(name, this);
+        return signal.aborted ? Promise.reject(abortReason(signal)) : native(name, this).catch(ownError);
+      };
     const members = {
       ...{ url, type, redirected, headers },
-      ...Object.fromEntries(BODY_READERS.map((name) => [name, () => native(name).catch(ownError)])),
-      clone: () => this.#likeHead(native("clone")),
+      ...Object.fromEntries(BODY_READERS.map((name) => [name, reader(name)])),
+      clone: () => this.#likeHead(native("clone", response)),
     };
     for (const [name, value] of Object.entries(members))
       Object.defineProperty(response, name, {

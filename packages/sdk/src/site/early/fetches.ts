@@ -47,22 +47,37 @@ export function watchFetches(parts: FetchParts): void {
     wrap(globalThis.WebAssembly, name, async (compile, _, [source, ...rest]: [object, ...unknown[]]) => {
       const response = await source;
       const download = downloads.get(response);
-      if (!download || download.head.bodyUsed) return compile(response, ...rest);
-      // Browsers cache compiled code only for a response of their own, so that is compiled unless it gets cancelled.
-      const own = download.head.clone();
-      // Nothing else reads the download, and compiling it again needs all its bytes.
-      const reading = download.readAhead(Number.POSITIVE_INFINITY);
-      try {
-        const compiled = await compile(own, ...rest);
-        await reading;
-        return compiled;
-      } catch (error) {
-        if (!download.isTakenOver) throw error;
-        return await compile(response, ...rest);
-      } finally {
-        if (!download.response.bodyUsed) download.response.body?.cancel().catch(() => undefined);
-      }
+      const compileOne = (one: object) => compile(one, ...rest);
+      return download && mayCompileOwn(download) ? compileOwn(download, compileOne) : compileOne(response);
     });
+}
+
+/** False too if the browser will refuse the page's response, which it then leaves as it is. */
+function mayCompileOwn({ head, response }: Download): boolean {
+  const isWasm = /^application\/wasm$/i.test(head.headers.get("content-type") ?? "");
+  return isWasm && !head.bodyUsed && !response.bodyUsed && !response.body?.locked;
+}
+
+/** Browsers cache compiled code only for a response of their own, so that is compiled unless it gets cancelled. */
+async function compileOwn(download: Download, compile: (response: Response) => unknown): Promise<unknown> {
+  const [own, spare] = [download.head.clone(), download.response.clone()];
+  // Compiling consumes the page's response.
+  download.response.body
+    ?.getReader()
+    .cancel()
+    .catch(() => undefined);
+  // Nothing else reads the download, and compiling it again needs all its bytes.
+  const reading = download.readAhead(Number.POSITIVE_INFINITY);
+  try {
+    const compiled = await compile(own);
+    await reading;
+    return compiled;
+  } catch (error) {
+    if (!download.isTakenOver) throw error;
+    return await compile(spare);
+  } finally {
+    spare.body?.cancel().catch(() => undefined);
+  }
 }
 
 /** Undefined unless it is a plain request for a whole file that the tag names. */
