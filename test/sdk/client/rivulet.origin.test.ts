@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { MIB } from "#sdk/base/bytes.ts";
 import { seededRandom } from "#sdk/base/random.ts";
+import type { CallerInit } from "#sdk/client/http.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { openVirtualSite } from "#test/support/client/virtual-site.ts";
@@ -148,6 +149,33 @@ test("a body that began with stored bytes of another version fails, and is never
   origin.files.set("/a.zip", bytesOf(MIB, 9));
   await assert.rejects(bytesIn(await rivulet.fetch("/a.zip")), { code: "stale-manifest" });
 });
+
+for (const [trouble, status] of [
+  ["has another version", undefined],
+  ["responds with 403", 403],
+  ["responds with 503", 503],
+] as const)
+  test(`a slow peer completes the rest of a response if the origin ${trouble}, also for a later request`, async (t) => {
+    const listed = bytesOf(MIB);
+    const { origin, network, visit } = await openVirtualSite(t, { "a.zip": listed });
+    await bytesIn(await visit().rivulet.fetch("/a.zip"));
+    network.link = { latencyMs: 200, bytesPerSecond: MIB / 8 };
+    const { rivulet } = visit();
+    await peersHave(rivulet, "/a.zip", 0, MIB);
+    origin.log.reset();
+    if (status) origin.faults.set("/a.zip", { status });
+    else origin.files.set("/a.zip", bytesOf(MIB, 9));
+    for (const start of [MIB / 2, 0]) {
+      const init: CallerInit = {
+        headers: { range: `bytes=${start}-` },
+        isRest: true,
+        rates: { origin: 10 * MIB },
+      };
+      const rest = (await rivulet.fetchListed("/a.zip", init)) ?? assert.fail(`No rest from ${start} on.`);
+      assert.ok(isSame(await bytesIn(rest), listed.subarray(start)));
+    }
+    assert.ok(origin.log.requests("/a.zip").length > 0);
+  });
 
 test("destroy ends a body that is the origin's own, and its request", async (t) => {
   const { origin, visit } = await openVirtualSite(t, { "a.zip": bytesOf(2 * MIB) });

@@ -305,6 +305,8 @@ export interface Want {
   readonly isStreamed?: boolean;
   /** The page's own request has no Range header, so the origin may compress its response. */
   readonly isWholeFile?: boolean;
+  /** It continues a response whose headers the page has already. */
+  readonly isRest?: boolean;
   /** No range may be requested for it: the origin sends the whole resource, whatever is missing. */
   readonly isWholeOnly?: boolean;
   /** For a live segment: how long it is of use to other viewers. */

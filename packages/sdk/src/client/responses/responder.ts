@@ -69,7 +69,8 @@ export class Responder {
   async respond(index: number, request: PlainGet): Promise<Response | undefined> {
     const { manifest, origin, problem } = this.#parts;
     const resource = manifest.resource(index);
-    if (this.#changed.has(resource)) return this.#fallBack(index, "changed");
+    // Only peers can still complete a response that began with the listed version.
+    if (this.#changed.has(resource) && !request.isRest) return this.#fallBack(index, "changed");
     // A Service Worker of release 0.2.0 does not know the engine's own request, and passes it back.
     if (request.caller === "worker" && origin.awaitsResponse(index)) return undefined;
     const plan = planResponse(resource, request.range);
@@ -137,6 +138,7 @@ export class Responder {
           playing: playback !== undefined,
           isStreamed: caller !== "page" && isMedia && !isSegment(request),
           isWholeFile,
+          isRest: request.isRest,
           isWholeOnly: isWholeFile && this.#parts.origin.avoidsRanges(request.url),
           windowMs: playback?.live && liveWindowMs(playback),
           signal,

@@ -109,6 +109,7 @@ interface WantStreamParts {
   /** See `Want`. */
   readonly isStreamed?: boolean;
   readonly isWholeFile?: boolean;
+  readonly isRest?: boolean | undefined;
   readonly isWholeOnly?: boolean;
   readonly windowMs?: number | false | undefined;
   /** Aborting it ends the stream with its reason. */
@@ -187,6 +188,7 @@ export class WantStream {
       playing,
       isStreamed,
       isWholeFile,
+      isRest,
       isWholeOnly,
       windowMs,
       streams,
@@ -203,6 +205,7 @@ export class WantStream {
         ...wanted,
         ...(isStreamed && { isStreamed }),
         ...(isWholeFile && { isWholeFile }),
+        ...(isRest && { isRest }),
         ...(isWholeOnly && { isWholeOnly }),
         ...(windowMs && { windowMs }),
       },

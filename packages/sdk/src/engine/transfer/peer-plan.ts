@@ -257,7 +257,8 @@ class UnrequestedPieces {
     // Prefetching would slow a segment that has fallen back or the next one, and lower the bandwidth that the player measures.
     if (window.kind === "prefetch") return transfer.wants.playing && origin.isInUse(context.now);
     if (!context.hasOrigin) return false;
-    if (origin.status(resource).retryAt > context.now) return false;
+    const { stale, retryAt } = origin.status(resource);
+    if (stale || retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;
     if (window.peersFirstMs) return false;
     const isOriginFirst = window.isOriginFirst || transfer.wants.isLeftToOrigin(piece);

@@ -227,7 +227,7 @@ export class ContentTransfer implements TransferState {
         // timeout waits for a dial. After the first byte, only peers can complete it.
         const { firstByteMs, discoveryTimeoutMs = firstByteMs } = want.deadline;
         const isWaitedFor = source !== "undiscovered" || (discoveryTimeoutMs > 0 && !want.playing);
-        const hasBegun = cursor > want.start;
+        const hasBegun = cursor > want.start || want.isRest;
         const waits = hasBegun
           ? mayCome || (isWithSilentPeer && !want.playing)
           : mayCome && isWaitedFor && !stale;
