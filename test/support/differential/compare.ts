@@ -95,14 +95,6 @@ function isProbe(request: string): boolean {
   return Number(last) - Number(first) <= 1;
 }
 
-/**
- * A limit that docs/site.md states: a download can fail if the file is replaced after the Service Worker's probe, whose headers
- * the page has by then. It must not end with any other bytes.
- */
-function isReplacedAfterProbe({ trouble }: GeneratedFile, { load }: Visit): boolean {
-  return trouble === "deployed" && isProbe(load.requests[0] ?? "");
-}
-
 function describe({ bytes, changed, ...traits }: GeneratedFile, plain: Visit, rivulet: Visit): string {
   return JSON.stringify({ ...traits, sizeBytes: bytes.length, plain, rivulet });
 }
@@ -119,7 +111,6 @@ export function assertSame(
   const { bytes } = file;
   const what = describe(file, plain, rivulet);
   const essence = ({ response }: Seen) => response && { status: response.status, sha256: response.sha256 };
-  if (!canPeersHelp && !rivulet.seen.response && isReplacedAfterProbe(file, rivulet)) return;
   if (!canPeersHelp) assert.deepEqual(rivulet.seen.response, plain.seen.response, what);
   else if (!isDeepStrictEqual(essence(rivulet.seen), essence(plain.seen)))
     assert.deepEqual(essence(rivulet.seen), listedOf(file), what);

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
-import { concatBytes, MIB } from "#sdk/base/bytes.ts";
+import { concatBytes } from "#sdk/base/bytes.ts";
 import { planResponse } from "#sdk/client/responses/response.ts";
 import type { FetchListed } from "#sdk/page/tabs/remote-fetch.ts";
 import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
@@ -375,6 +374,20 @@ for (const [availability, asked] of [
     if (asked.length) assert.equal(network.requests[0]?.cancelled, true);
   });
 
+test("a download is given up without peers too, where the store has all of the rest", async (t) => {
+  const { lead, ask } = stage(t);
+  const body = readerOf((await ask()).response);
+  await body.atLeast(80_000);
+  const page = lead("a", engine(VIDEO_BYTES, listed), {
+    company: false,
+    availability: "all",
+    waitsForPeers: true,
+  });
+  await body.atLeast(2 * PIECE_BYTES + 1);
+  await repliesOf(page, 1);
+  assert.deepEqual([await body.rest(), page.asked.length], [VIDEO_BYTES, 1]);
+});
+
 for (const [origin, stepMs, asked] of [
   ["fast", 0, 0],
   ["slow", 1_000_000, 1],
@@ -472,7 +485,7 @@ for (const company of [undefined, false, true])
 test("an error for the probe is the page's when peers have only a part, and they bring a whole file", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
   network.answer = async () => new Response("later", { status: 503 });
-  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "some" });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "some", waitsForPeers: true });
   assert.deepEqual([(await ask()).response.status, ranges(), page.asked], [503, [ONE_BYTE], []]);
   page.availability = "all";
   assert.deepEqual(await bytesIn((await ask()).response), VIDEO_BYTES);
@@ -544,7 +557,7 @@ test("a body that breaks off does so for the page, and is not requested again", 
 
 test("the Service Worker does not retry what the engine could not get from the origin", async (t) => {
   const { lead, ask, ranges } = stage(t);
-  lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 70_000 }), { availability: "some" });
+  lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 70_000 }), { availability: "some", waitsForPeers: true });
   await assert.rejects(bytesIn((await ask()).response), /It broke/);
   assert.deepEqual(ranges(), [ONE_BYTE]);
 });
@@ -575,38 +588,20 @@ test("the whole file in response to the probe is not given up for peers", async 
   assert.deepEqual([ranges(), page.asked], [[ONE_BYTE], []]);
 });
 
-const LARGE_WASM = { sizeBytes: MIB, mediaType: "application/wasm" };
-
-test("a large file that no peer has is left to the page's own request if the origin compresses it", async (t) => {
-  const { lead, network, ask } = stage(t);
-  network.headers = { "content-encoding": "gzip" };
-  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "none" });
-  const { response } = await ask({ as: LARGE_WASM });
-  assert.equal(response.headers.get("content-encoding"), "gzip");
-  assert.deepEqual([network.requests.map(({ method }) => method), page.asked], [["HEAD", "GET"], []]);
-});
-
-test("a large file that no peer has goes to the engine if the origin does not compress it", async (t) => {
-  const { lead, network, ask } = stage(t);
-  network.headers = { "content-length": String(MIB) };
-  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "none" });
-  await bytesIn((await ask({ as: LARGE_WASM })).response);
-  assert.deepEqual([network.requests.map(({ method }) => method), page.asked.length], [["HEAD"], 1]);
-});
-
-test("the engine is not asked for a file that no peer has while the probe is slow", async (t) => {
-  const { lead, network, ask, ranges } = stage(t);
-  const responded = deferred();
-  Object.assign(network, { ranges: false, delay: responded.promise });
-  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "none" });
-  const asking = ask({ as: { sizeBytes: MIB } });
-  await waitFor(() => ranges().length > 0);
-  await sleep(1200);
-  responded.resolve();
-  await asking;
-  await page.flush();
-  assert.deepEqual([ranges(), page.asked], [[ONE_BYTE], []]);
-});
+for (const availability of ["none", "some"] as const)
+  for (const [choice, waitsForPeers, isOptedIn] of [
+    ["by default", false, false],
+    ["with patienceMs", true, false],
+    ["with data-rivulet", false, true],
+  ] as const) {
+    const isSplit = waitsForPeers || isOptedIn;
+    test(`${choice}, a file of which peers have ${availability} goes to the ${isSplit ? "engine" : "page's own request"}`, async (t) => {
+      const { lead, ask, ranges } = stage(t);
+      const page = lead("a", engine(VIDEO_BYTES, listed), { availability, waitsForPeers });
+      assert.deepEqual(await bytesIn((await ask({ as: { isOptedIn } })).response), VIDEO_BYTES);
+      assert.deepEqual([ranges(), page.asked.length], isSplit ? [[ONE_BYTE], 1] : [[null], 0]);
+    });
+  }
 
 test("a page that goes away ends it all", async (t) => {
   const { lead, ask } = stage(t);

@@ -1,7 +1,7 @@
 import { concatBytes, MIB } from "../../base/bytes.ts";
 import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
-import { MAX_BYTES_PER_SECOND, neededFromPeers } from "../../client/bodies/cancelling.ts";
+import { isWorthCancelling, MAX_BYTES_PER_SECOND } from "../../client/bodies/cancelling.ts";
 import { lastByteRange, withContentRange } from "../../client/bodies/hidden-range.ts";
 import { PieceVerifier } from "../../client/bodies/piece-verifier.ts";
 import {
@@ -12,7 +12,6 @@ import {
   resumableBody,
 } from "../../client/bodies/resumable-body.ts";
 import type { CallerInit } from "../../client/http.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
 import { hasGzip } from "../../platform/gzip.ts";
 import { mayBeEdited } from "../../platform/origin/freshness.ts";
@@ -36,7 +35,7 @@ const MAX_ADOPTING = 8;
  * Gives the engine the verified pieces of a download, and continues it with the engine if peers can help. The page gets no byte
  * from the engine unless all that it has had matches the manifest.
  *
- * If the origin can resume the response by ranges, it is cancelled as soon as peers have what follows. A compressed one cannot
+ * If the origin can resume the response by ranges, it is cancelled as soon as peers have all of the rest. A compressed one cannot
  * be resumed: peers send the file from its end, and the response is cancelled where the two meet.
  */
 export async function takeOver(download: Download, leading: Leading): Promise<void> {
@@ -111,16 +110,12 @@ class Takeover {
     }
   }
 
-  /**
-   * Under CORS, another Content-Length may be that of a compressed form, or of another version that begins alike. And it is
-   * hidden whether the origin can send the ranges that peers lack. One probe shows both.
-   */
+  /** Under CORS, another Content-Length may be that of a compressed form, or of another version that begins alike. */
   async #isConfirmed(): Promise<boolean> {
-    const { head, request, receivedBytes } = this.#download;
-    const { listedUrl, sizeBytes, storedBytes } = this.#listed;
+    const { head, request } = this.#download;
+    const { sizeBytes, storedBytes } = this.#listed;
     if (head.type !== "cors" || storedBytes !== undefined) return true;
-    const availability = await this.#leading.tab.engine.availability(listedUrl, receivedBytes, sizeBytes);
-    if (availability === "all" && compareResponse(head, this.#listed, false) !== "unknown") return true;
+    if (compareResponse(head, this.#listed, false) !== "unknown") return true;
     if (this.#needsPreflight) return false;
     const { url, credentials, referrer, referrerPolicy } = request;
     const headers = { range: lastByteRange(sizeBytes) };
@@ -145,23 +140,20 @@ class Takeover {
     await sleep(CHECK_EVERY_MS);
     const ms = performance.now() - since;
     const sampled = ((download.receivedBytes - before) * second) / ms;
-    return ms < 2 * CHECK_EVERY_MS && this.#needed(Math.max(download.bytesPerSecond, sampled)) !== undefined;
+    return ms < 2 * CHECK_EVERY_MS && this.#isWorthCancelling(Math.max(download.bytesPerSecond, sampled));
   }
 
-  #needed(bytesPerSecond: number): ByteRange | undefined {
-    return neededFromPeers(
-      { start: this.#download.receivedBytes, end: this.#listed.sizeBytes },
-      bytesPerSecond,
-      this.#download.request.url,
-    );
+  #isWorthCancelling(bytesPerSecond: number): boolean {
+    return isWorthCancelling(this.#listed.sizeBytes - this.#download.receivedBytes, bytesPerSecond);
   }
 
   async #canContinue(): Promise<boolean> {
     const { engine } = this.#leading.tab;
-    const { listedUrl } = this.#listed;
+    const { listedUrl, sizeBytes } = this.#listed;
+    const { bytesPerSecond, receivedBytes } = this.#download;
     if (!this.#isResumable) return engine.has(listedUrl);
-    const needed = this.#needed(this.#download.bytesPerSecond);
-    return needed !== undefined && (await engine.availability(listedUrl, needed.start, needed.end)) === "all";
+    if (!this.#isWorthCancelling(bytesPerSecond)) return false;
+    return (await engine.availability(listedUrl, receivedBytes, sizeBytes)) === "all";
   }
 
   #verifierFrom(start: number): PieceVerifier {

@@ -1,5 +1,5 @@
 import { isCompressible } from "../../base/http.ts";
-import { neededFromPeers } from "../../client/bodies/cancelling.ts";
+import { isWorthCancelling } from "../../client/bodies/cancelling.ts";
 import { after, type BodyPart, firstByteOf } from "../../client/bodies/resumable-body.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { compressionOf, probeCompression } from "../../platform/origin/compression.ts";
@@ -164,18 +164,14 @@ export class BodySources {
    */
   #canPeersContinue(start: number, bytesPerSecond: number, first: Response | undefined): boolean {
     const { end } = this.#parts.range;
-    const needed = neededFromPeers(
-      { start, end },
-      this.#leader.waitsForPeers ? 0 : bytesPerSecond,
-      this.#parts.request.url,
-    );
-    if (!needed || !this.#leader.hasPeers || this.#validation.ignoresRanges) return false;
+    const isWorthIt = isWorthCancelling(end - start, this.#leader.waitsForPeers ? 0 : bytesPerSecond);
+    if (!isWorthIt || this.#validation.ignoresRanges) return false;
     if (first && this.#isConfirmed === undefined) {
       this.#isConfirmed = false;
       void this.#validation.confirms(first).then((isConfirmed) => {
         this.#isConfirmed = isConfirmed;
       });
     }
-    return this.#leader.pollHasAll(needed) && this.#isConfirmed !== false;
+    return this.#leader.pollHasAll({ start, end }) && this.#isConfirmed !== false;
   }
 }

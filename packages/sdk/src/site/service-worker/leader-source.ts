@@ -77,7 +77,7 @@ export class LeaderSource {
 
   /** The last result of `hasAll`, so that a body in flight never waits for the leader. Refreshes it in the background. */
   pollHasAll(rest: ByteRange): boolean {
-    if (!this.#peersHaveRest && Date.now() - this.#checkedPeersAt >= CHECK_PEERS_EVERY_MS) {
+    if (this.#usable && !this.#peersHaveRest && Date.now() - this.#checkedPeersAt >= CHECK_PEERS_EVERY_MS) {
       this.#checkedPeersAt = Number.POSITIVE_INFINITY;
       void this.hasAll(rest).then((hasAll) => {
         this.#checkedPeersAt = Date.now();

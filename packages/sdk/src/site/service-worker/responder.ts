@@ -1,5 +1,5 @@
 import { KIB, MIB } from "../../base/bytes.ts";
-import { isCompressible, isPrecompressed, isTransientStatus } from "../../base/http.ts";
+import { isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../../client/bodies/resumable-body.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
@@ -8,6 +8,7 @@ import type { Playback } from "../../client/segments/playback.ts";
 import { storedUrl } from "../../content/decoded-files.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
+import type { OriginHead } from "../../platform/store/listed-files.ts";
 import { resultWithin, within } from "../../platform/timers.ts";
 import { canBeMatched } from "../response-match.ts";
 import { BodySources, type BodySourcesParts } from "./body-sources.ts";
@@ -54,7 +55,7 @@ export interface PageResponse {
 }
 
 /**
- * Decides how to respond to one request for a listed file. When neither the store nor peers can help, the page's request
+ * Decides how to respond to one request for a listed file. Unless the store and peers have all of it, the page's request
  * passes through to the origin. Otherwise the origin validates the file, by its last response or by a one-byte probe, and
  * the page gets a synthetic response with the origin's headers and a body from `BodySources`.
  */
@@ -92,26 +93,27 @@ export class Responder {
     if (!known && this.#listed.isOptedIn && !this.#isBeginning)
       await within(ELEMENT_WAIT_MS, this.#leader.ready());
     if (!known && !this.#leader.hasPeers) return this.#fromNetwork();
-    // The origin completes a response in whole pieces, which may be several times a small range.
-    if (this.#isSmallRange && !(await this.#sources.canDoWithoutOrigin(this.#range)))
-      return this.#fromNetwork();
+    if (this.#needsAll) {
+      // The first and the last piece may be those of an earlier version, so the store's word counts only for a known file.
+      const hasAll = known ? this.#sources.canDoWithoutOrigin(this.#range) : this.#leader.hasAll(this.#range);
+      return (await hasAll) ? this.#fromPeers(true, known) : this.#fromNetwork();
+    }
     const isStored = await this.#sources.isStored(this.#range);
     if (this.#isBeginning && !isStored) return this.#fromNetwork();
     const isAvailable = isStored || (await this.#leader.availability(this.#range)) !== "none";
-    if (!isAvailable && !this.#mayShareDownload) return this.#fromNetwork();
-    const validation = this.#validation;
-    const isPlaying = this.#parts.isPlayer && this.#range.start > 0;
-    if (known) return this.#fromPeers(validation.revalidate(known, isPlaying), isAvailable);
-    // A compressed download cannot be split among visitors. HEAD shows that, and leaves it to the page's own request.
-    const mayBeCompressed = isCompressible(this.#listed.mediaType) && !this.#request.headers.has("range");
-    const isByHead = mayBeCompressed && !isAvailable && !this.#isPatient;
-    return this.#fromPeers(isByHead ? validation.probeByHead() : validation.probe(), isAvailable);
+    return isAvailable || this.#mayShareDownload ? this.#fromPeers(isAvailable, known) : this.#fromNetwork();
   }
 
-  get #isSmallRange(): boolean {
+  /**
+   * What nobody has takes further requests, which may get an error or another version after the page has its headers. Only a
+   * site that has chosen to wait for peers accepts that.
+   */
+  get #needsAll(): boolean {
+    if (this.#parts.isPlayer || this.#leader.waitsForPeers) return false;
     const { start, end } = this.#range;
-    const isSmall = end - start < Math.min(2 * this.#listed.pieceBytes, this.#listed.sizeBytes);
-    return isSmall && !this.#parts.isPlayer && !this.#leader.waitsForPeers;
+    const { isOptedIn, pieceBytes, sizeBytes } = this.#listed;
+    // The origin completes a response in whole pieces, which may be several times a small range.
+    return !isOptedIn || end - start < Math.min(2 * pieceBytes, sizeBytes);
   }
 
   /** Whether a few bytes from the origin can show that the rest need not come from there. */
@@ -129,8 +131,10 @@ export class Responder {
     return this.#listed.isOptedIn || this.#leader.waitsForPeers;
   }
 
-  /** `validating`: the origin's headers, or its response to the page's request. */
-  async #fromPeers(validating: Promise<Headers | Response>, isAvailable: boolean): Promise<PageResponse> {
+  /** The file from the store or the engine, if the origin agrees. Otherwise the origin's response to the page's request. */
+  async #fromPeers(isAvailable: boolean, known?: OriginHead): Promise<PageResponse> {
+    const isPlaying = this.#parts.isPlayer && this.#range.start > 0;
+    const validating = known ? this.#validation.revalidate(known, isPlaying) : this.#validation.probe();
     const validated = validating.catch(failure);
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
     const { heads } = this.#parts;
@@ -170,7 +174,7 @@ export class Responder {
         continue;
       // Abort first: browsers allow six concurrent requests per host, and the engine's would queue behind this one.
       abort.abort();
-      return this.#fromPeers(this.#validation.probe(), true);
+      return this.#fromPeers(true);
     }
     return this.#fromOutcome(await fetching);
   }

@@ -85,7 +85,7 @@ export class Validation {
   /** For a file of which nothing is known: requests one byte. */
   async probe(): Promise<Headers | Response> {
     // No range of a file that is stored compressed can be decoded.
-    if (this.#listed.storedBytes !== undefined || this.avoidsRanges) return this.probeByHead();
+    if (this.#listed.storedBytes !== undefined || this.avoidsRanges) return this.#probeByHead();
     const isCurrent = this.#listed.isCurrent();
     const response = await this.fetch({ range: this.#probedRange }).catch(() => undefined);
     // One byte of a pre-compressed file cannot be decoded, which looks like a network error.
@@ -143,7 +143,7 @@ export class Validation {
   }
 
   /** Does not confirm a file that the origin compresses on the fly, because its length is then another. */
-  async probeByHead(): Promise<Headers | Response> {
+  async #probeByHead(): Promise<Headers | Response> {
     const isCurrent = this.#listed.isCurrent();
     const head = await this.fetch({}, "HEAD").catch(() => undefined);
     const isListed = head && (await this.confirms(head, isCurrent));
