@@ -6,7 +6,7 @@ import { Pace } from "#test/support/test-origin-pace.ts";
 export const HELD = new Pace(30 * minute, undefined);
 
 /** The Service Worker serves a file only once the origin has confirmed it by such a request. */
-export function isProbe({ method, headers }: IncomingMessage): boolean {
+export function isProbe({ method, headers }: Pick<IncomingMessage, "method" | "headers">): boolean {
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? "") ?? [];
   return method === "HEAD" || Number(last) - Number(first) <= 1;
 }

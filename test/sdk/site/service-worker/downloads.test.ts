@@ -54,8 +54,10 @@ function stage(t: TestContext, support = CHROMIUM, as: Partial<ListedFile> = {})
     keepAlive: { begin: () => () => undefined },
     find: async (url) => (url === VIDEO ? { ...listed, ...as } : undefined),
   });
-  const navigate = (url: string) =>
-    downloads.respond({ request: { url, mode: "navigate", method: "GET" }, waitUntil: () => undefined });
+  const navigate = (url: string) => {
+    const request = Object.defineProperty(new Request(url), "mode", { value: "navigate" });
+    return downloads.respond({ request, waitUntil: () => undefined });
+  };
   const announce = (given: Partial<DownloadLink> = {}) => {
     const reports: DownloadReport[] = [];
     const port = { postMessage: (report: DownloadReport) => reports.push(report), close: () => undefined };
@@ -195,20 +197,23 @@ test("only the request that a page announced is a download, once and for a short
   assert.deepEqual([navigate(second.url), second.state()], [undefined, "declined"]);
 });
 
-for (const company of [true, false])
-  test(`Firefox repeats its request when the origin is too slow, ${company ? "with" : "without"} peers`, async (t) => {
+for (const [what, company, requests] of [
+  ["when the origin is too slow", true, 2],
+  ["for a file that nobody has", false, 0],
+] as const)
+  test(`Firefox sends its own request ${what}`, async (t) => {
     const { lead, click, network } = stage(t, FIREFOX);
     lead("page", engine(), { company });
     Object.assign(network, { waitsAt: 0, resume: NEVER });
     const { response, state } = await click();
     assert.deepEqual([response.status, response.headers.get("location"), state()], [307, VIDEO, "declined"]);
+    assert.equal(network.requests.length, requests);
     await waitFor(() => network.requests.every(({ cancelled }) => cancelled));
   });
 
 test("in Firefox a download fails before the Service Worker is terminated, unless a page keeps that alive", async (t) => {
-  const { lead, click, network, downloads, timerOf } = stage(t, FIREFOX);
-  lead("page", undefined, { company: false });
-  Object.assign(network, { waitsAt: PIECE_BYTES, resume: NEVER });
+  const { lead, click, downloads, timerOf } = stage(t, FIREFOX);
+  lead("page", engine(PIECE_BYTES));
   const { response } = await click();
   const [first] = timerOf(55_000) ?? assert.fail();
   downloads.keptAlive();

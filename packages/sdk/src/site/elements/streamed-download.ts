@@ -95,6 +95,7 @@ export function downloadInFrame(
   };
   const onExpected = (url: string) => {
     frame.style.setProperty("display", "none", "important");
+    frame.referrerPolicy = link.referrerPolicy;
     frame.src = url;
     // Outside `body`, whose children a framework may replace.
     document.documentElement.append(frame);

@@ -54,10 +54,13 @@ export class BodySources {
     return storedPart(this.#parts.listed, { start, end: start + 1 }, () => undefined).then(Boolean);
   }
 
-  /** Without a leader, a store that has the first and the last piece most likely has all. */
+  /** A store that has the first and the last piece most likely has all. */
+  async seemsStored(range: ByteRange): Promise<boolean> {
+    return (await this.isStored(range)) && this.isStored({ start: range.end - 1, end: range.end });
+  }
+
   async canDoWithoutOrigin(range: ByteRange): Promise<boolean> {
-    const last = { start: range.end - 1, end: range.end };
-    return ((await this.isStored(range)) && (await this.isStored(last))) || this.#leader.hasAll(range);
+    return (await this.seemsStored(range)) || this.#leader.hasAll(range);
   }
 
   async fromStoreOrLeader(range: ByteRange): Promise<BodyPart | undefined> {

@@ -28,7 +28,7 @@ const SAMPLE_MS = second / 2;
 const MAX_BRIEF_BYTES = 64 * MIB;
 
 export interface DownloadParts
-  extends Pick<ResponderParts, "listed" | "pageId" | "leaders" | "heads" | "loads"> {
+  extends Pick<ResponderParts, "request" | "listed" | "pageId" | "leaders" | "heads" | "loads"> {
   readonly link: DownloadLink;
   /** The browser terminates the Service Worker soon after the site's last page is closed. */
   readonly isBrief: boolean;
@@ -38,17 +38,14 @@ export interface DownloadParts
 /** Decides whether one download gains by the Service Worker and is certain to finish there, and gets its response. */
 export class DownloadResponse {
   readonly #parts: DownloadParts;
-  readonly #request: Request;
   readonly #range: ByteRange;
   readonly #validation: Validation;
 
   constructor(parts: DownloadParts) {
-    const { link, listed, heads } = parts;
-    const { referrer, referrerPolicy } = link;
+    const { request, listed, heads } = parts;
     this.#parts = parts;
-    this.#request = new Request(link.url, { referrer, referrerPolicy });
     this.#range = { start: 0, end: listed.sizeBytes };
-    this.#validation = new Validation(this.#request, listed, heads);
+    this.#validation = new Validation(request, listed, heads);
   }
 
   /** The listed file with the origin's headers; undefined when the download is better left to the browser. */
@@ -57,50 +54,42 @@ export class DownloadResponse {
     if (listed.sizeBytes === 0 || !canBeMatched(listed) || heads.get(listed)?.isListed === false)
       return undefined;
     if (isBrief && listed.sizeBytes > MAX_BRIEF_BYTES) return undefined;
-    const parts = { ...this.#parts, request: this.#request, range: this.#range };
+    const parts = { ...this.#parts, range: this.#range };
     const leader = new LeaderSource(parts, undefined);
     await within(LEADER_WAIT_MS, leader.ready());
-    const isShared =
-      (await new BodySources(parts, leader, this.#validation).isStored(this.#range)) ||
-      (await leader.availability(this.#range)) !== "none";
-    // The first visitor gains nothing, but can seed the file.
-    const canSeed = leaders.get(listed.manifest) !== undefined && listed.sizeBytes <= link.storeBytes;
+    const isStored = await new BodySources(parts, leader, this.#validation).seemsStored(this.#range);
+    const availability = isStored ? "all" : await leader.availability(this.#range);
+    const isPatient = listed.isOptedIn || leader.waitsForPeers;
+    const isShared = availability === "all" || (availability === "some" && isPatient);
+    // The first visitor gains nothing, but can seed the file. Where the lifetime is brief, that may cost a second request.
+    const canSeed =
+      !isBrief && leaders.get(listed.manifest) !== undefined && listed.sizeBytes <= link.storeBytes;
     if (!isShared && !canSeed) return undefined;
     const keepAlive = { begin: () => this.#parts.keepAlive.begin(), passedThrough: () => undefined };
     const responder = new Responder({ ...parts, keepAlive, isPlayer: false, isDownload: true, retry });
     const [{ response, isSynthetic }, isFastEnough] = await Promise.all([
       responder.get(),
-      !isBrief || !isShared || this.#isFast(this.#fetch({ start: 0, end: this.#sampleBytes })),
+      !isBrief || isStored || this.#isOriginFast(),
     ]);
     const isUsable =
-      isSynthetic &&
-      isFastEnough &&
-      (link.name !== undefined || isSavedByBrowsers(response.headers)) &&
-      // A file that nobody has comes from the origin, and is its own sample.
-      (isShared || !isBrief || (await this.#isFast(response.clone())));
+      isSynthetic && isFastEnough && (link.name !== undefined || isSavedByBrowsers(response.headers));
     if (isUsable) return response;
     void response.body?.cancel().catch(() => undefined);
     return undefined;
   }
 
-  get #sampleBytes(): number {
-    return Math.ceil(this.#range.end * SAMPLE_SHARE);
-  }
-
-  async #isFast(sample: Response | Promise<Response>): Promise<boolean> {
-    const body = Promise.resolve(sample).then((response) => (response.ok ? bodyPartOf(response) : undefined));
+  async #isOriginFast(): Promise<boolean> {
+    const sampleBytes = Math.ceil(this.#range.end * SAMPLE_SHARE);
+    const sample = this.#validation.fetch({ range: `bytes=0-${sampleBytes - 1}` });
+    const body = sample.then((response) => (response.ok ? bodyPartOf(response) : undefined));
     const read = async (missingBytes: number): Promise<boolean> => {
       const bytes = await (await body)?.read();
       return bytes !== undefined && (bytes.length >= missingBytes || read(missingBytes - bytes.length));
     };
-    const reading = read(this.#sampleBytes).catch(() => false);
+    const reading = read(sampleBytes).catch(() => false);
     const isFast = await resultWithin(SAMPLE_MS, reading);
     body.then((part) => part?.cancel()).catch(() => undefined);
     return isFast === true;
-  }
-
-  #fetch({ start, end }: ByteRange): Promise<Response> {
-    return this.#validation.fetch({ range: `bytes=${start}-${end - 1}` });
   }
 }
 

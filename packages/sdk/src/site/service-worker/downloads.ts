@@ -24,7 +24,7 @@ const REQUEST_TIMEOUT_MS = 5 * second;
 const BRIEF_LIFETIME_MS = 55 * second;
 
 interface NavigationEvent {
-  readonly request: Pick<Request, "url" | "mode" | "method">;
+  readonly request: Request;
   readonly preloadResponse?: Promise<Response | undefined>;
   waitUntil(promise: Promise<unknown>): void;
 }
@@ -84,7 +84,7 @@ export class Downloads {
       event.waitUntil(ended.promise);
       this.#setDeadline(download);
     }
-    return this.#respond(download, (report) => {
+    return this.#respond(download, event.request, (report) => {
       clearTimeout(this.#deadlines.get(download));
       this.#deadlines.delete(download);
       download.report(report);
@@ -114,9 +114,13 @@ export class Downloads {
     this.#deadlines.set(download, timer);
   }
 
-  async #respond(download: Download, onEnd: (report: DownloadReport) => void): Promise<Response> {
+  async #respond(
+    download: Download,
+    request: Request,
+    onEnd: (report: DownloadReport) => void,
+  ): Promise<Response> {
     const { link, abort } = download;
-    const response = await this.#responseFor(download).catch(() => undefined);
+    const response = await this.#responseFor(download, request).catch(() => undefined);
     if (!response?.body || abort.signal.aborted) {
       void response?.body?.cancel().catch(() => undefined);
       onEnd({ state: "declined" });
@@ -136,10 +140,10 @@ export class Downloads {
     return new Response(body, { headers: downloadHeaders(response.headers, link.name ?? "") });
   }
 
-  async #responseFor(download: Download): Promise<Response | undefined> {
+  async #responseFor(download: Download, request: Request): Promise<Response | undefined> {
     const found = await this.#parts.find(download.link.url);
     if (!found) return undefined;
     const listed = { ...found, isOptedIn: found.isOptedIn || download.link.isOptedIn };
-    return new DownloadResponse({ ...this.#parts, ...download, listed }).get();
+    return new DownloadResponse({ ...this.#parts, ...download, listed, request }).get();
   }
 }

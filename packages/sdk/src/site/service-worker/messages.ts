@@ -122,6 +122,7 @@ export interface DownloadLink {
   readonly name: string | undefined;
   /** It has `data-rivulet`. */
   readonly isOptedIn: boolean;
+  /** For Service Workers of earlier releases. */
   readonly referrer: string;
   readonly referrerPolicy: ReferrerPolicy;
   /** The size limit of the page's store. */

@@ -156,8 +156,8 @@ export class Responder {
 
   /** The outcome of the page's own request, unless peers that have all of the file connect before it. */
   async #fromNetwork(): Promise<PageResponse> {
-    // A copy of the request, which a signal needs, may have headers that cause a preflight.
-    if (this.#validation.isCrossOrigin && !this.#parts.isPlayer)
+    // A copy of the request, which a signal needs, may have headers that cause a preflight, and is no navigation.
+    if ((this.#validation.isCrossOrigin && !this.#parts.isPlayer) || this.#parts.isDownload)
       return this.#fromOutcome(await this.#validation.fetchOwn().catch(failure));
     const abort = new AbortController();
     let hasResponded = false;
@@ -185,9 +185,11 @@ export class Responder {
     const isPlayersRange = this.#parts.isPlayer && request.headers.has("range");
     const range = this.#parts.playerRanges && this.#range;
     const { sizeBytes } = this.#listed;
+    // Any option resets these to the Service Worker's own.
+    const { referrer, referrerPolicy } = request;
     return isPlayersRange
       ? fetchForPlayer(request, { range, sizeBytes, signal })
-      : fetchNetwork(request, { signal });
+      : fetchNetwork(request, { signal, referrer, referrerPolicy });
   }
 
   /**
