@@ -207,6 +207,18 @@ test("a search takes only what the origin sent during this visit, also through a
   assert.deepEqual([stored(), stored(old), stored(viaCdn), counted.wire], [SIZE, 0, SIZE, 2 * SIZE]);
 });
 
+test("a search finds a file that is stored compressed only in the form that the origin sent", async (t) => {
+  const [file, decoded] = [`${ORIGIN}/a.gz`, `${ORIGIN}/a.gz/.decoded`];
+  const { seeder, wait, stored, counted } = stage(
+    t,
+    { [file]: { isEncoded: false } },
+    { listed: [file, decoded] },
+  );
+  seeder.search();
+  await wait(5);
+  assert.deepEqual([stored(file), stored(decoded), counted.wire], [SIZE, 0, SIZE]);
+});
+
 test("a search seeds nothing on a site that sends credentials for listed files", async (t) => {
   const unseen = `${ORIGIN}/unseen`;
   const { seeder, report, wait, stored, counted } = stage(t, { [unseen]: {} }, { listed: [FILE, unseen] });

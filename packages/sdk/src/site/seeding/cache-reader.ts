@@ -26,6 +26,8 @@ export type CachedPart =
       /** The headers Date, in ms since 1970, and Age, in ms; 0 without them. */
       readonly date: number;
       readonly ageMs: number;
+      /** It has a Content-Encoding. Service Workers up to 0.6.0 do not tell. */
+      readonly isEncoded?: boolean;
     }
   | { readonly type: "bytes"; readonly offset: number; readonly bytes: Uint8Array }
   /** A whole file was read; this is its size as the origin sent it. */
@@ -79,6 +81,7 @@ function headOf(headers: Headers, isPersonal: boolean): CachedPart {
     isPrivate: isPersonal || isPrivate(headers),
     date: Date.parse(headers.get("date") ?? "") || 0,
     ageMs: Number(headers.get("age")) * second || 0,
+    isEncoded: headers.has("content-encoding"),
   };
 }
 

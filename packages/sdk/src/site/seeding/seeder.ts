@@ -1,7 +1,8 @@
 import { KIB } from "../../base/bytes.ts";
+import { isPrecompressed } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
-import { decodedUrl, storedUrl } from "../../content/decoded-files.ts";
+import { decodedUrl, isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import type { Load, PlayerLoad, RequestLoad, ResponseLoad } from "../../platform/loads.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { keyOf } from "../../platform/urls.ts";
@@ -208,6 +209,8 @@ export class Seeder {
     for await (const part of cache.read({ url, accept: file.accept })) {
       if (this.#isClosed) return undefined;
       if (part.type === "head") {
+        // Both forms of a file that is stored compressed have one URL, and a response is only one of them.
+        if (isUnseen && isPrecompressed(url) && part.isEncoded === !isDecoded(listedUrl)) return undefined;
         isFound = true;
         isCounted = isUnseen && this.#isRecent(part);
         // Nothing is known of the request that an older response answered.
