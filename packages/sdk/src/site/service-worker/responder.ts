@@ -104,6 +104,11 @@ export class Responder {
     return isAvailable || this.#mayShareDownload ? this.#fromPeers(isAvailable, known) : this.#fromNetwork();
   }
 
+  /** In place of `get`, once the origin has responded to the page's request. */
+  from(response: Response): Response {
+    return this.#fromResponse(response).response;
+  }
+
   /**
    * What nobody has takes further requests, which may get an error or another version after the page has its headers. Only a
    * site that has chosen to wait for peers accepts that.

@@ -21,6 +21,7 @@ import { isFirstRequest, isPlayer, type Players } from "./players.ts";
 import { QueuedCopies } from "./queued-copies.ts";
 import { type PageResponse, Responder, type ResponderParts } from "./responder.ts";
 import type { FetchEvent } from "./scope.ts";
+import { isStoredForm } from "./stored-form.ts";
 import type { OriginHeads } from "./validation.ts";
 
 export interface RouterParts {
@@ -82,7 +83,7 @@ export class Router {
     const range = listed && rangeOf(fileRequest, listed);
     const wanted =
       listed && range && this.#isWorthwhile(listed, range, request) ? { listed, range } : undefined;
-    if (!isPlayer(request)) return wanted && this.#serve(event, wanted).then(({ response }) => response);
+    if (!isPlayer(request)) return this.#serveFile(event, fileRequest, wanted);
     const manifest = (listed ? wanted?.listed : this.earlyPlayers.namedBy(fileRequest.url))?.manifest;
     if (!players.isHandled(clientId, fileRequest, manifest ? (listed ?? NAMED) : undefined)) return undefined;
     if (manifest) this.#copies.played(manifest);
@@ -132,6 +133,27 @@ export class Router {
     const isLarge = !isPlayer && wanted.range.end - wanted.range.start >= LARGE_FILE_BYTES;
     const onNetworkBody = () => void (isLarge && this.#copies.downloads(manifest, sizeBytes));
     return new Responder({ ...parts, ...stored, mayWaitMs, isPlayer, onNetworkBody }).get();
+  }
+
+  /** If the origin's response shows that a compressed file arrives as it is stored, peers may continue that form. */
+  #serveFile(
+    sent: Sent,
+    { url, range }: FileRequest,
+    wanted: Wanted | undefined,
+  ): Promise<Response> | undefined {
+    const { request, clientId: pageId } = sent;
+    const { leaders, loads, manifests } = this;
+    const serving = wanted && this.#serve(sent, wanted);
+    const listed = range === null && manifests.find(decodedUrl(url)) ? manifests.find(url) : undefined;
+    if (!listed || listed.sizeBytes < LARGE_FILE_BYTES || this.#parts.heads.get(listed))
+      return serving?.then(({ response }) => response);
+    const parts = { ...this.#parts, leaders, loads, request, pageId, listed, isPlayer: false };
+    const responder = new Responder({ ...parts, range: { start: 0, end: listed.sizeBytes } });
+    const continued = async (response: Response) =>
+      (await isStoredForm(response, listed).catch(() => false)) ? responder.from(response) : response;
+    return serving
+      ? serving.then(({ response, isSynthetic }) => (isSynthetic ? response : continued(response)))
+      : fetchNetwork(request).then(continued);
   }
 
   /** Peers have the stored form of a file only if its origin sends no Content-Encoding. */
