@@ -42,6 +42,7 @@ function start(dataset: DOMStringMap, isFirstScript: boolean): void {
   const hasPlayers = worker && !navigator.vendor.startsWith("Apple");
   const held = hasPlayers ? holdPlayers({ files, worker, patience, isFirstScript }) : undefined;
   const link: EarlyScript = {
+    files: dataset.files,
     started: started.resolve,
     lead: (leading) => downloads.lead(leading),
     holds: (player) => held?.has(player) ?? false,

@@ -12,13 +12,16 @@ import type { TabPage, TagVisit } from "../page/tag-visit.ts";
 import { storeLimits } from "../platform/store/limits.ts";
 import { deferred } from "../platform/timers.ts";
 import { parseUrl } from "../platform/urls.ts";
+import type { Advice } from "../protocol/advice/causes.ts";
 import { earlyScript } from "./early/link.ts";
 import { takeOver } from "./early/takeover.ts";
 import { elementServer } from "./elements/elements.ts";
 import { adoptFromHttpCache } from "./http-cache.ts";
 import { watchLinks } from "./link-watcher.ts";
+import { adviceOnMissedFiles, type PageRequests } from "./missed-files.ts";
 import { watchNativeHls } from "./native-hls-loader.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
+import { watchPageRequests } from "./page-requests.ts";
 import { watchPeers } from "./peer-watch.ts";
 import { forPlayer } from "./played-files.ts";
 import { personalLoads, reportPageLoads } from "./seeding/page-loads.ts";
@@ -33,6 +36,7 @@ export class Site implements TabPage {
   readonly #started = deferred();
   readonly #mayStore: boolean;
   #serviceWorker: ServiceWorkerClient | undefined;
+  #readRequests: (() => PageRequests) | undefined;
 
   /** `awake`: the page has woken as a viewer's. */
   constructor(visit: TagVisit, awake?: AwakeTab) {
@@ -43,7 +47,8 @@ export class Site implements TabPage {
     const current = visit.page.signal.aborted ? undefined : visit.current;
     const served = Promise.resolve(current ? this.#startServiceWorker(current) : false);
     void served.finally(this.#started.resolve);
-    this.controlled = (this.#servesAtOnce && this.#serviceWorker?.controlled) || served;
+    const settled = served.then((isServed) => (isServed && current ? this.#settle(current) : false));
+    this.controlled = (this.#servesAtOnce && this.#serviceWorker?.controlled) || settled;
     if (current) this.#servePage(current, served);
     tab.onEngine((leader, originRequests) => this.#connect(leader, originRequests));
     const isControlled = () => this.#serviceWorker?.isControlled ?? visit.controller !== undefined;
@@ -52,6 +57,19 @@ export class Site implements TabPage {
       this.page.role,
       isControlled,
     );
+  }
+
+  /** For `Symptoms`. A viewer never loads this script, and so does not pay for these words as it would in `rivulet-advice.js`. */
+  adviceOnFiles(): Advice | undefined {
+    return this.#readRequests && !this.#visit.hasPlayer
+      ? adviceOnMissedFiles(this.#readRequests())
+      : undefined;
+  }
+
+  /** Before code that waits for the Service Worker continues, which may start a Web Worker and its download. */
+  async #settle(current: SharedRivulet): Promise<true> {
+    this.#readRequests = await watchPageRequests(this.#visit, current, this.#serviceWorker?.worker ?? null);
+    return true;
   }
 
   #joinTabs(): AwakeTab {

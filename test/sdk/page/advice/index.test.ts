@@ -6,7 +6,23 @@ import { statsOf } from "#sdk/client/stats/statistics.ts";
 import { advise } from "#sdk/page/advice/index.ts";
 import { Probes } from "#sdk/page/advice/probes.ts";
 import { asProblem } from "#sdk/protocol/advice/problems.ts";
+import { filePreloaded } from "#sdk/protocol/advice/request-advice.ts";
 import { serviceRefused, urlsDiffer } from "#sdk/protocol/advice/server-advice.ts";
+
+test("a file that was requested too early is explained in the panel, and on the console once there was a peer", async (t) => {
+  const advice = filePreloaded("game.data");
+  const warn = t.mock.method(console, "warn", () => undefined);
+  const page = { options: {}, tabPage: { adviceOnFiles: () => advice } };
+  for (const looksWithPeers of [0, 1]) {
+    const found = await advise({
+      rivulet: { stats: statsOf({}) },
+      page,
+      problems: [],
+      looksWithPeers,
+    } as never);
+    assert.deepEqual([found, warn.mock.callCount()], [[advice], looksWithPeers]);
+  }
+});
 
 test("a fix that the manifest service's error has given is not repeated, and its cause is still reported", async (t) => {
   const advice = urlsDiffer("--manifest-ignore-query session");

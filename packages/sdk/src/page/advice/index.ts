@@ -2,6 +2,7 @@
 
 import { fixedWaitMs } from "../../client/deadlines.ts";
 import { pageNotes } from "../../client/page-notes.ts";
+import type { RivuletStats } from "../../client/stats/statistics.ts";
 import { hasSaid, say } from "../../platform/console.ts";
 import { type Advice, CAUSES } from "../../protocol/advice/causes.ts";
 import { ownTabs } from "../../protocol/advice/player-advice.ts";
@@ -26,7 +27,8 @@ export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   if (isSharing(stats)) return [];
   const problems = symptoms.problems.filter(({ code }) => code !== "peers-unreachable" || peers.length === 0);
   const logged = [notes.advice, ...problems.map(adviceOfProblem)].filter((advice) => advice !== undefined);
-  const found = [...logged, ...own.filter((advice) => advice !== undefined)];
+  const missed = symptoms.page.tabPage?.adviceOnFiles?.();
+  const found = [...logged, ...[...own, missed].filter((advice) => advice !== undefined)];
   const files = fixedWaitMs(symptoms.page.options) === undefined ? "files" : "patientFiles";
   const [first] = rankCauses({ found, originBytes, content: notes.segment ? "video" : files });
   // A visitor's tabs are nothing for the owner to fix.
@@ -34,12 +36,20 @@ export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   // The manifest service's error may have had the same fix.
   if (!first || logged.some((one) => one === first || (first.fix && one.fix.endsWith(first.fix))))
     return found;
+  // A lone visitor has missed nothing.
+  if (first === missed && symptoms.looksWithPeers === 0) return found;
   const isIdle = symptoms.looksWithPeers >= LOOKS_FOR_PEERS && peerBytes + uploadedBytes === 0;
   const { cause, why, fix } = first;
   const text = `${peerBytes > 0 ? "Little" : "Nothing"} comes from peers (${cause}). ${why} ${fix}`;
   if (found.length > 0) say(cause, text);
-  else if (isIdle && !CAUSES.some(hasSaid) && REASONS_WITH_PEERS.test(cause)) say("idle-peers", text);
+  else if (isIdle && !CAUSES.some(hasSaid) && REASONS_WITH_PEERS.test(cause))
+    say("idle-peers", text + (notes.segment ? "" : largestFile(stats)));
   return found;
+}
+
+function largestFile({ resources }: RivuletStats): string {
+  const [largest] = [...resources].sort((a, b) => b.originBytes - a.originBytes);
+  return largest ? ` The largest file is ${largest.path}.` : "";
 }
 
 /** What takes a request to find out. */

@@ -31,6 +31,8 @@ export interface ObservedPage {
   readonly hasPlayer: boolean;
   /** Only a script tag observes the page's requests. */
   readonly requests?: { readonly personalHeaders?: ReadonlyMap<string, string> };
+  /** Set once a website's page runs an engine. */
+  readonly tabPage?: { adviceOnFiles?(): Advice | undefined } | undefined;
   readonly waiting?:
     | {
         readonly presence: {
@@ -166,6 +168,7 @@ export class Symptoms {
     if (isSharing(stats) || error || playsExcluded()) return false;
     if (advice || bypassed || (this.video && !segment) || this.unlistedFile || this.personalHeader)
       return true;
+    if (this.page.tabPage?.adviceOnFiles?.()) return true;
     if (this.hasFailure && this.page.hasPlayer && originBytes === 0) return true;
     const expectsSavingsFrom = fixedWaitMs(this.page.options) ? PATIENT_BYTES : LARGE_BYTES;
     if (!segment && !this.file && originBytes < expectsSavingsFrom) return false;

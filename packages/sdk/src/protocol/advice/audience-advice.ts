@@ -2,6 +2,7 @@ import { REASON_TEXTS } from "../signaling/reason-texts.ts";
 import type { Advice, CauseName } from "./causes.ts";
 import { fileDiffers, fileRedirected } from "./file-advice.ts";
 import * as player from "./player-advice.ts";
+import * as request from "./request-advice.ts";
 import * as server from "./server-advice.ts";
 
 const SEE_PAGE = "The page's console and `rivulet check` name the fix.";
@@ -37,10 +38,16 @@ const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> 
   }),
   "no-hashes": () => ({ why: REASON_TEXTS["not-listed"].why, fix: SEE_PAGE }),
   "plain-video": player.plainVideo,
+  "file-query": request.fileQuery,
   "file-unlisted": player.fileUnlisted,
   "personal-request": player.personalRequest,
   "file-redirected": fileRedirected,
   "file-differs": fileDiffers,
+  "file-preloaded": request.filePreloaded,
+  "player-no-cors": request.playerWithoutCors,
+  "player-unmarked": request.playerUnmarked,
+  "request-too-early": request.requestTooEarly,
+  "worker-too-early": request.workerTooEarly,
   "peers-unreachable": () => ({ why: REASON_TEXTS["no-route"].why, fix: REASON_TEXTS["no-route"].advice }),
   "short-buffer": player.shortBuffer,
   "hashing-paused": server.hashingPaused,

@@ -21,6 +21,8 @@ export interface EarlyScript {
   /** The Service Worker serves this page from now on, or will not. */
   readonly started: () => void;
   lead(leading: Leading): void;
+  /** Its tag's `data-files`. */
+  readonly files?: string | undefined;
   /** True for a player that looks as if it were loading, and has sent no request. */
   holds?(player: HTMLMediaElement): boolean;
 }
