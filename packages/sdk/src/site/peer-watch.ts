@@ -1,10 +1,24 @@
 import { second } from "../base/time.ts";
 import type { Rivulet } from "../client/rivulet.ts";
+import { sleep } from "../platform/timers.ts";
 
 /** `company` also changes without an event: when a dial fails, and when it becomes known for the first time. */
 const POLL_EVERY_MS = second / 20;
 /** When viewers arrive together, the first has no peers initially, and is dialled while its files are still loading. */
 const ALONE_POLLS = (5 * second) / POLL_EVERY_MS;
+
+/** A dial opens within this time, as a rule. */
+const CONNECT_TIMEOUT_MS = 1.5 * second;
+/** A new peer has said by then what it has. */
+const BITFIELD_MS = second / 5;
+
+/** Settles when a request can find the peers that are being dialled. A compressed response that begins without them stays so. */
+export async function peersConnected(engine: Pick<Rivulet, "company" | "stats">): Promise<void> {
+  const isPending = () => engine.company !== false && engine.stats.peers.length === 0;
+  if (!isPending()) return;
+  for (let ms = 0; ms < CONNECT_TIMEOUT_MS && isPending(); ms += POLL_EVERY_MS) await sleep(POLL_EVERY_MS);
+  if (engine.stats.peers.length > 0) await sleep(BITFIELD_MS);
+}
 
 export function isControlVisit({ sharing }: Pick<Rivulet, "sharing">): boolean {
   return sharing.because.includes("control-group");

@@ -22,7 +22,7 @@ import { adviceOnMissedFiles, type PageRequests } from "./missed-files.ts";
 import { watchNativeHls } from "./native-hls-loader.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { watchPageRequests } from "./page-requests.ts";
-import { watchPeers } from "./peer-watch.ts";
+import { peersConnected, watchPeers } from "./peer-watch.ts";
 import { forPlayer } from "./played-files.ts";
 import { personalLoads, reportPageLoads } from "./seeding/page-loads.ts";
 import { ServiceWorkerClient } from "./service-worker-client.ts";
@@ -37,6 +37,7 @@ export class Site implements TabPage {
   readonly #mayStore: boolean;
   #serviceWorker: ServiceWorkerClient | undefined;
   #readRequests: (() => PageRequests) | undefined;
+  #leader: LeaderTab | undefined;
 
   /** `awake`: the page has woken as a viewer's. */
   constructor(visit: TagVisit, awake?: AwakeTab) {
@@ -69,6 +70,7 @@ export class Site implements TabPage {
   /** Before code that waits for the Service Worker continues, which may start a Web Worker and its download. */
   async #settle(current: SharedRivulet): Promise<true> {
     this.#readRequests = await watchPageRequests(this.#visit, current, this.#serviceWorker?.worker ?? null);
+    if (this.#leader) await peersConnected(this.#leader.engine);
     return true;
   }
 
@@ -91,6 +93,7 @@ export class Site implements TabPage {
   #connect(tab: LeaderTab, originRequests: OriginRequests): () => void {
     const { options, controller, requests } = this.#visit;
     const worker = this.#serviceWorker;
+    this.#leader = tab;
     const stops = [
       adoptFromHttpCache(tab.engine, worker, { tab, options, wasControlled: controller !== undefined }),
       worker?.lead(tab, originRequests),
