@@ -44,7 +44,7 @@ test("the first steps of the README and of the site guide give a second visitor 
   writeFileSync(join(folder, "site/index.html"), html);
   assert.match(
     await typeIn(folder, prepare.replace("=10000", "=60000")),
-    /on a first page, if a peer has loaded it: game\.data/,
+    /on a first page, if a peer has loaded it and the page uses fetch: game\.data/,
   );
   let isHeld = false;
   const site = await startTestOrigin({

@@ -25,7 +25,10 @@ const CASES: readonly Case[] = [
   ["a link to a page with one more image", "ok", /First page: nothing.*Next page: up to 307 kB, for \/gallery/, nothing],
   ["no links", "warning", /do not wait for peers.*No link/, unlink],
   ["a large file that no tag names", "warning", /\/game\.data \(5\.2\d* MB\).*rivulet-early\.js.*data-files/, (site) => { unlink(site); site.edit("/index.html", /<script[^>]*rivulet-early.*?<\/script>/s, ""); }, GAME],
-  ["a large file that prepare has found", "ok", /First page: up to 5/, unlink, GAME],
+  ["a large file that prepare has found", "ok", /First page: up to 5.*a Web Worker or/, unlink, GAME],
+  ["a plain player", "warning", /requests \/game\.data too early.*<video data-rivulet="game\.data">/, edit('<a href="/gallery">', '<video src="game.data"></video><a>'), GAME],
+  ["a preload", "ok", /First page: nothing.*\/game\.data too early/, edit("<a ", '<link rel="preload" href="game.data"><a '), GAME],
+  ["a marked player", "ok", /First page: up to 5[^:]*files\. Next/, edit("<a ", '<video><source data-rivulet="game.data"></video><a '), GAME],
   ["no Service Worker", "warning", /Next page: nothing\. No data-worker/, attribute("data-worker", "off")],
   ["a split manifest", "ok", /up to 307 kB/, nothing, { prepare: ["--split"] }],
   ["excluded links", "warning", /No link/, edit("<body", '<body data-rivulet-prefetch="off"')],
@@ -44,7 +47,7 @@ const CASES: readonly Case[] = [
   ["a marked image that waits", "ok", /First page: up to 70\.0 kB/, (site) => { edit("<img src", "<img data-rivulet")(site); site.attribute("data-patience-ms", "3000"); }],
 ];
 
-for (const [name, expected, says, make, options] of casesOf(CASES, 5))
+for (const [name, expected, says, make, options] of casesOf(CASES, 6))
   test(`the savings of a site with ${name}: ${expected}`, async (t) => {
     const site = await CheckedSite.start(t, options);
     await make(site);

@@ -74,7 +74,7 @@ test("a large file on a CDN is promised once that CDN is given", async (t) => {
 
 test("a video under another path than the folder's is not promised, and --base names the site's own host", async (t) => {
   const folder = site(t, {
-    "index.html": page('<video src="https://www.example/films/intro.mp4"></video>'),
+    "index.html": page('<video data-rivulet="https://www.example/films/intro.mp4"></video>'),
     "films/intro.mp4": LARGE,
     "moved.html": page('<video src="https://media.example/intro.mp4"></video>'),
   });
@@ -100,13 +100,24 @@ test("a next page saves on a CDN only if that is given, and only with crossorigi
   assert.match(stdout, /without crossorigin="anonymous": b\.jpg\n.*Saves +up to 70\.0 kB on a next page/s);
 });
 
+test("a player on a CDN is shared only with crossorigin or data-rivulet, and on a first page only with that", async (t) => {
+  const folder = site(t, {
+    "index.html": page(`<video src="${CDN}a.mp4"></video><video crossorigin src="${CDN}b.mp4"></video>
+      <video><source data-rivulet="${CDN}c.mp4"></video>`),
+    ...{ "a.mp4": LARGE, "b.mp4": LARGE, "c.mp4": LARGE },
+  });
+  const { stdout, stderr } = await prepare(folder, "--cdn", CDN);
+  assert.match(stdout, /without crossorigin="anonymous": a\.mp4\n.*has loaded it: c\.mp4 \(\S+ MB\)\nAfter/s);
+  assert.match(stderr, /first page for a\.mp4, b\.mp4, played/);
+});
+
 test("metadata, links and a third party's file of the same name cause no note", async (t) => {
   const film = "https://www.example/film.mp4";
   const folder = site(t, {
     "index.html":
       page(`<meta property="og:video" content="${film}"><link rel="canonical" href="https://www.example/index.html">
       <link rel="icon" href="https://www.example/a.jpg"><script type="application/ld+json">{"contentUrl":"${film}"}</script>
-      <a href="${film}">x</a><video src="film.mp4"></video><script src="https://stats.example/js/script.js"></script>`),
+      <a href="${film}">x</a><video data-rivulet="film.mp4"></video><script src="https://stats.example/js/script.js"></script>`),
     "next.html": page('<script src="script.js"></script><img src="a.jpg">'),
     "script.js": "",
     "a.jpg": 70_000,

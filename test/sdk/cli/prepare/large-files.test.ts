@@ -25,14 +25,14 @@ async function prepared(t: TestContext, files: Record<string, string | number>, 
   const names = Object.keys(files).filter((name) => name.endsWith(".html"));
   const read = () =>
     Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), "utf8")]));
-  const { stdout } = await prepare();
+  const { stdout, stderr } = await prepare();
   const pages = read();
   assert.match((await prepare()).stdout, /is up to date/);
   await runCli(["prepare", folder, "--remove"]);
   assert.deepEqual(read(), Object.fromEntries(names.map((name) => [name, files[name]])));
   const tagOf = (name = "index.html") => EARLY.exec(pages[name] ?? "")?.[0];
   const filesOf = (name?: string) => /data-files="([^"]*)"/.exec(tagOf(name) ?? "")?.[1];
-  return { stdout, pages, tagOf, filesOf };
+  return { stdout, stderr, pages, tagOf, filesOf };
 }
 
 test("a loader's files are found by their names, and the tag runs before all scripts", async (t) => {
@@ -55,7 +55,7 @@ test("a loader's files are found by their names, and the tag runs before all scr
   assert.ok(pages["index.html"]?.includes(`${tagOf()}<script>theme()</script>${loader}`));
   assert.doesNotMatch(tagOf() ?? "", /defer|async|data-worker/);
   assert.equal(tagOf("about.html"), undefined);
-  assert.match(stdout, /Saves +on a first page, if a peer has loaded it: Build\/game\.wasm \(5/);
+  assert.match(stdout, /Saves +on a first page, .* uses fetch: Build\/game\.wasm \(5.*\n +A Web Worker or/);
 });
 
 test("the tag is deferred if only modules load the file", async (t) => {
@@ -89,6 +89,18 @@ fullTest(
     ]);
   },
 );
+
+test("the file of a plain player or a preload is not promised, and the change is shown", async (t) => {
+  const { stdout, stderr } = await prepared(t, {
+    "index.html": page("", '<video><source src="film.mp4"></video><script>track("film.mp4")</script>'),
+    "game.html": page('<link rel="preload" as="fetch" href="game.data"><script>fetch("game.data")</script>'),
+    "film.mp4": LARGE,
+    "game.data": LARGE,
+  });
+  assert.match(stdout, /Saves +nothing on a first page/);
+  assert.match(stderr, /film\.mp4, played in index\.html\.\n.*<source data-rivulet="film\.mp4">/);
+  assert.match(stderr, /game\.data, preloaded in game\.html\.\n +Remove/);
+});
 
 test("of files with one name, a page gets that in its own folder", async (t) => {
   const game = page('<script>fetch("game.data")</script>');

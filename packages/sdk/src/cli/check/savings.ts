@@ -7,6 +7,7 @@ import { withNamed } from "../../client/next-page/wishes.ts";
 import { APP_SHELL } from "../../content/routes.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
 import { MIN_LARGE_BYTES } from "../prepare/large-files.ts";
+import { earlyElements, fixForEarly, isOfPlayer } from "../routes/element-requests.ts";
 import { bypassOf } from "./caching.ts";
 import { type Finding, type Findings, ok, skipped, warning } from "./checklist.ts";
 import { isRequestShared, samplesFor } from "./file-delivery.ts";
@@ -30,6 +31,8 @@ type Saving = { readonly bytes: number; readonly text: string; readonly fix?: st
 const SCRIPT_BYTES = 180 * KIB;
 /** As many as a page prefetches for. */
 const MAX_LINKS = 50;
+const BY_FETCH =
+  "That assumes fetch in the page: a Web Worker or an XMLHttpRequest must wait for Rivulet.controlled.";
 
 const upTo = (bytes: number, what: string) => ({ bytes, text: `up to ${formatBytes(bytes)}, for ${what}.` });
 const nothing = (cause: string, fix?: string): Saving => ({ bytes: 0, text: `nothing. ${cause}`, fix });
@@ -68,7 +71,7 @@ function foreignWarning({ named: { foreign } }: Seen, estimate: string): Finding
 /** For listed files that are worth sharing on a first page, and that no tag names. */
 function largeFilesFix(seen: Seen): string | undefined {
   if (seen.findings["service-worker"]?.status !== "ok") return undefined;
-  const named = new Set(earlyFiles(seen.setup, seen.manifest));
+  const named = new Set([...earlyFiles(seen.setup, seen.manifest), ...missedFiles(seen).keys()]);
   const large = seen.manifest.files
     .filter((file) => file.isServed && !file.isPage && file.sizeBytes >= MIN_LARGE_BYTES && !named.has(file))
     .sort((a, b) => b.sizeBytes - a.sizeBytes);
@@ -77,16 +80,25 @@ function largeFilesFix(seen: Seen): string | undefined {
   return `If this page loads ${names}, a tag for rivulet-early.js with the path in data-files shares it. rivulet prepare adds that tag.`;
 }
 
+/** The large files that a first page requests too early for peers, each with its player or preload. */
+function missedFiles({ setup, manifest }: Seen): Map<ListedFile, Element> {
+  return new Map(
+    earlyElements(setup.html).flatMap((element) =>
+      manifest
+        .find(urlsOf(setup, [element]))
+        .flatMap((file) => (file && file.sizeBytes >= MIN_LARGE_BYTES ? [[file, element] as const] : [])),
+    ),
+  );
+}
+
 function firstPage(seen: Seen): Saving {
   const { setup, manifest } = seen;
   const filesIn = (elements: readonly Element[]) => manifest.find(urlsOf(setup, elements));
-  const isLate = (one: Element) =>
-    attributeOf(one, "loading") === "lazy" || /^(video|audio)$/.test(one.tagName);
+  const isLate = (one: Element) => attributeOf(one, "loading") === "lazy" || isOfPlayer(one);
   const waits = Boolean(fixedWaitMs(setup.options));
   const marked = markedElements(setup).filter((one) => one.tagName !== "a" && (waits || isLate(one)));
   // These begin after the Service Worker has started.
-  const isClicked = (one: Element) =>
-    attributeOf(one, "download") !== undefined || attributeOf(one, "preload") === "none";
+  const isClicked = (one: Element) => attributeOf(one, "download") !== undefined;
   // A download from another origin does not reach the Service Worker.
   const isOwn = (one: Element) => urlsOf(setup, [one]).every((url) => url.startsWith(`${setup.url.origin}/`));
   const reachable = setup.html.elements.filter((one) => one.tagName !== "a" || isOwn(one));
@@ -96,10 +108,21 @@ function firstPage(seen: Seen): Saving {
   const clicked = [...archives, ...filesIn(reachable.filter(isClicked))];
   const optedIn = filesIn(markedElements(setup));
   const large = clicked.filter((file) => file && (file.sizeBytes >= MIB || optedIn.includes(file)));
-  const handled = [...large, ...earlyFiles(setup, manifest)].filter((file) => isHandled(seen, file));
+  const missed = missedFiles(seen);
+  const early = earlyFiles(setup, manifest).filter((file) => !missed.has(file));
+  const handled = [...large, ...early].filter((file) => isHandled(seen, file));
   const bytes = savedBytes(seen, [...filesIn(marked), ...handled]);
-  if (bytes > 0) return upTo(bytes, "its large files, downloads and data-rivulet files");
-  if (earlyFiles(setup, manifest).length > 0)
+  const [element] = missed.values();
+  const names = someOf(Array.from(missed.keys(), ({ url }) => url.pathname));
+  const tooEarly = element && `The browser requests ${names} too early for peers.`;
+  if (bytes > 0) {
+    const isScripted = early.some((file) => handled.includes(file) && !optedIn.includes(file));
+    const { text } = upTo(bytes, "its large files, downloads and data-rivulet files");
+    const notes = [isScripted && BY_FETCH, element && `${tooEarly} ${fixForEarly(element)}`];
+    return { bytes, text: [text, ...notes].filter(Boolean).join(" ") };
+  }
+  if (element) return nothing(`${tooEarly}`, fixForEarly(element));
+  if (early.length > 0)
     return nothing(
       "Its large files cannot be shared as they are served.",
       "Serve them without a redirect, cookies or Cache-Control: private.",

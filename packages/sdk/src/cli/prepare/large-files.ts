@@ -5,7 +5,7 @@ import { mediaTypeOf } from "../../base/http.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { isCompressedCopy } from "../decoded-files.ts";
 import { absoluteUrlsIn, absoluteUrlsOf, mayNameData } from "../routes/absolute-urls.ts";
-import { isOfPlayer } from "../routes/element-requests.ts";
+import { earlyElements, isOfPlayer } from "../routes/element-requests.ts";
 import { attributeOf, type Element, type HtmlPage, textOf } from "./html-page.ts";
 import { DOWNLOAD } from "./marks.ts";
 import type { PageUrls } from "./page-urls.ts";
@@ -38,6 +38,10 @@ export interface PageLoads {
   readonly hasMedia: boolean;
   /** A player, or a `<source>` of one, names one of them by `data-rivulet`. */
   readonly hasMarkedPlayer: boolean;
+  /** Those files. */
+  readonly marked: readonly ListedFile[];
+  /** The large files that a first page requests too early for peers, each with its player or preload. */
+  readonly missed: readonly { readonly file: ListedFile; readonly element: Element }[];
   /** The scripts that may load them. */
   readonly scripts: readonly Element[];
   /** The URLs with a host, in the markup and in those scripts, that may name them. */
@@ -72,7 +76,16 @@ export class LargeFiles {
   /** `own`: Rivulet's tags of an earlier run. */
   loadsOf(page: HtmlPage, path: string, urls: PageUrls, own: readonly Element[]): PageLoads {
     if (this.#byPath.size === 0)
-      return { paths: [], files: [], hasMedia: false, hasMarkedPlayer: false, scripts: [], absoluteUrls: [] };
+      return {
+        paths: [],
+        files: [],
+        hasMedia: false,
+        hasMarkedPlayer: false,
+        marked: [],
+        missed: [],
+        scripts: [],
+        absoluteUrls: [],
+      };
     const elements = page.elements.filter((one) => !own.includes(one) && mayNameData(one));
     const scripts = elements.filter(isExecuted);
     const folder = path.slice(0, path.lastIndexOf("/") + 1);
@@ -95,13 +108,21 @@ export class LargeFiles {
     const files = [...new Set([...naming.flatMap(namedBy), ...usable])].sort(
       (a, b) => b.sizeBytes - a.sizeBytes,
     );
+    const fileIn = (element: Element, name: string) => {
+      const url = attributeOf(element, name);
+      const file = url && this.#byPath.get(urls.fileOf(url) ?? "");
+      return file ? [file] : [];
+    };
+    const marked = elements.filter(isOfPlayer).flatMap((one) => fileIn(one, "data-rivulet"));
     return {
       paths: withFolders(files).slice(0, MAX_NAMED),
       files,
       hasMedia: files.some(isMedia),
-      hasMarkedPlayer: elements
-        .filter(isOfPlayer)
-        .some((one) => this.#byPath.has(urls.fileOf(attributeOf(one, "data-rivulet") ?? "") ?? "")),
+      hasMarkedPlayer: marked.length > 0,
+      marked,
+      missed: earlyElements(page).flatMap((element) =>
+        fileIn(element, isOfPlayer(element) ? "src" : "href").map((file) => ({ file, element })),
+      ),
       scripts: usable.every(isMedia) ? naming : scripts,
       absoluteUrls: elements.flatMap((element) => [
         ...absoluteUrlsOf(element),

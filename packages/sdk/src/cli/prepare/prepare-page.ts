@@ -5,8 +5,9 @@ import { readScriptTag, readSiteTag } from "../../page/script-attributes.ts";
 import { isShareable } from "../routes/element-requests.ts";
 import { addEarlyTag } from "./early-tag.ts";
 import { type FileHosts, type ForeignFile, foreignLargeFiles, hostsOf } from "./file-hosts.ts";
+import { type FirstVisit, firstVisitOf } from "./first-visit.ts";
 import { attributeOf, type Element, formatAttributes, type HtmlPage } from "./html-page.ts";
-import type { LargeFiles, PageLoads } from "./large-files.ts";
+import type { LargeFiles } from "./large-files.ts";
 import { countImages, replaceMarks } from "./marks.ts";
 import type { OwnServiceWorker } from "./own-service-worker.ts";
 import { PageHead } from "./page-head.ts";
@@ -38,9 +39,8 @@ export interface PreparedPage {
   readonly rival?: string | undefined;
   readonly hasTag: boolean;
   readonly hasWorker?: boolean;
-  /** The large files that can come from peers while the page opens. */
-  readonly earlyFiles?: PageLoads["files"] | undefined;
-  /** Those that cannot, because the page names them on a host that was not given. */
+  readonly firstVisit?: FirstVisit | undefined;
+  /** The large files that cannot come from peers, because the page names them on a host that was not given. */
   readonly foreignFiles?: readonly ForeignFile[];
   readonly hosts?: FileHosts;
   /** What the site's owner should know; each is followed by the names of its pages. */
@@ -106,13 +106,12 @@ export function preparePage(page: HtmlPage, path: string, setup: SiteSetup): Pre
   // The early tag names them all the same, since that host may be the site's own.
   const foreignFiles = loads ? foreignLargeFiles(loads, urls, setup.isListed) : [];
   const lost = new Set([...foreignFiles.map((file) => file.path), ...hosts.unshared]);
-  const hasEarlyTag = loads && addEarlyTag(head, urls, loads, attributes);
-  const earlyFiles = hasEarlyTag ? loads.files.filter((file) => !lost.has(file.path)) : undefined;
+  const firstVisit = loads && firstVisitOf(loads, addEarlyTag(head, urls, loads, attributes), lost);
   const tag = `<script${formatAttributes(attributes)}></script>`;
   if (isPatient) head.insertBeforeDeferred(tag);
   else head.append(tag);
   const notes = [...policyNotes(policy, setup), ...cdnNotes(policy, urls)];
-  return { hasTag: true, hasWorker, earlyFiles, foreignFiles, hosts, images, links, rival, notes };
+  return { hasTag: true, hasWorker, firstVisit, foreignFiles, hosts, images, links, rival, notes };
 }
 
 /**

@@ -58,17 +58,30 @@ function savingsOf({ site, manifest: { nextPageBytes } }: Outcome): string {
   const median = nextPageBytes[nextPageBytes.length >> 1] ?? 0;
   const next =
     most && `up to ${formatBytes(most)} on a next page (median ${formatBytes(median)}) if a peer has seen it`;
-  const large = [...new Set(site.pages.flatMap(({ earlyFiles = [] }) => earlyFiles))];
-  if (large.length > 0) {
-    const names = someOf(large.map(({ name, sizeBytes }) => `${name} (${formatBytes(sizeBytes)})`));
-    return `on a first page, if a peer has loaded it: ${names}${next ? `\n            ${next}` : ""}`;
-  }
+  const first = firstPageLines(site);
+  if (first.length > 0) return [...first, ...(next ? [next] : [])].join("\n            ");
   if (!next && foreignNotes(site).length > 0)
     return "nothing: pages load their files from a host that was not given";
   if (!next && site.unshared.size > 0)
     return "nothing on a next page: none was found with further files that can be shared";
   if (!next) return "nothing on a next page: none was found with listed files that the home page lacks";
   return `${next}; little on a first page`;
+}
+
+function firstPageLines({ pages }: PreparedSite): string[] {
+  const visits = pages.flatMap(({ firstVisit }) => firstVisit ?? []);
+  const namesOf = (kind: "played" | "scripted") => {
+    const files = new Set(visits.flatMap((visit) => visit[kind]));
+    return someOf(Array.from(files, ({ name, sizeBytes }) => `${name} (${formatBytes(sizeBytes)})`));
+  };
+  const [played, scripted] = [namesOf("played"), namesOf("scripted")];
+  const lines = [
+    played && `on a first page, if a peer has loaded it: ${played}`,
+    scripted && `on a first page, if a peer has loaded it and the page uses fetch: ${scripted}`,
+    scripted && "  A Web Worker or an XMLHttpRequest must wait for Rivulet.controlled; see docs/site.md",
+  ].filter(Boolean);
+  const isMissed = visits.some(({ missed }) => missed.length > 0);
+  return lines.length === 0 && isMissed ? ["nothing on a first page, without the change below"] : lines;
 }
 
 export function removalSummaryOf(directory: string, { pages, precacheNotes }: PreparedSite): string[] {
@@ -91,6 +104,7 @@ export function notesOf({ directory, site, manifest }: Outcome): string[] {
         ]
       : []),
     ...Array.from(notes, (note) => `${note} ${someOf(pagesWith(note))}.`),
+    ...missedNotes(site),
     ...foreignNotes(site),
     ...omissions(manifest, directory),
     ...site.precacheNotes,
@@ -98,6 +112,23 @@ export function notesOf({ directory, site, manifest }: Outcome): string[] {
       workerNotes(path, site.root),
     ),
   ];
+}
+
+/** One for all players, with the first as its example, and one for all preloads. */
+function missedNotes({ pages }: PreparedSite): string[] {
+  const all = pages.flatMap(({ name: page, firstVisit }) =>
+    (firstVisit?.missed ?? []).map((one) => ({ ...one, page })),
+  );
+  return [true, false].flatMap((isPlayed) => {
+    const group = all.filter((one) => one.isPlayed === isPlayed);
+    const some = (key: "name" | "page") => someOf([...new Set(group.map((one) => one[key]))]);
+    return group[0]
+      ? [
+          `No saving is expected on a first page for ${some("name")}, ${isPlayed ? "played" : "preloaded"} in ${some("page")}.`,
+          `  ${group[0].fix}`,
+        ]
+      : [];
+  });
 }
 
 /** One for each folder that could be a mirror, and for each URL that no mirror would cover. */

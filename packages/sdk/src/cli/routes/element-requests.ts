@@ -21,11 +21,29 @@ export function isShareable(element: Element): boolean {
   const crossOrigin = attributeOf(owner, "crossorigin")?.toLowerCase();
   if (crossOrigin !== undefined) return crossOrigin !== "use-credentials";
   return (
-    isPlayer(owner) ||
     attributeOf(owner, "type") === "module" ||
     attributeOf(owner, "rel") === "modulepreload" ||
-    owner.attrs.some(({ name }) => /^data-rivulet(-srcset)?$/.test(name))
+    isMarked(element) ||
+    isMarked(owner)
   );
+}
+
+/** The players and preloads whose requests begin before a first page has a Service Worker. */
+export function earlyElements(page: HtmlPage): Element[] {
+  return page
+    .all("link", "video", "audio", "source")
+    .filter((one) => !isMarked(one))
+    .filter((one) => isOfPlayer(one) || /(^|\s)preload(\s|$)/i.test(attributeOf(one, "rel") ?? ""));
+}
+
+/** What the site's owner changes so that one of `earlyElements` is shared. */
+export function fixForEarly(element: Element): string {
+  if (!isOfPlayer(element)) return 'Remove its <link rel="preload">.';
+  return `Write <${element.tagName} data-rivulet="${attributeOf(element, "src")}"> in place of src.`;
+}
+
+function isMarked({ attrs }: Element): boolean {
+  return attrs.some(({ name }) => /^data-rivulet(-srcset)?$/.test(name));
 }
 
 function urlsOf(element: Element): string[] {
