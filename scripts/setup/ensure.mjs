@@ -53,6 +53,7 @@ export const TEST_PACKAGES = {
   "third-party": "what Rivulet is compared with",
   "page-libraries": "the libraries that pages have beside Rivulet",
   "ffmpeg-wasm": "ffmpeg.wasm, which loads its code in a Web Worker",
+  "worker-apps": "DuckDB-Wasm, tesseract.js and esbuild-wasm",
   older: "older versions of what Rivulet works with",
   "embedded-players": "the players that the documentation has recipes for",
 };

@@ -99,6 +99,7 @@ function needsOf(file, inputs) {
   if (found.has("test/support/third-party/packages.ts")) needs.add("third-party");
   if (found.has("test/support/page-libraries/packages.ts")) needs.add("page-libraries");
   if (found.has("test/support/ffmpeg-wasm/packages.ts")) needs.add("ffmpeg-wasm");
+  if (found.has("test/support/worker-apps/packages.ts")) needs.add("worker-apps");
   if (found.has("test/support/older/versions.ts")) needs.add("older");
   if (found.has("test/support/embedded-players/packages.ts")) needs.add("embedded-players");
   return {

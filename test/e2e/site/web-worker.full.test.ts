@@ -6,21 +6,17 @@ import { holdResponses } from "#test/support/hold-responses.ts";
 import { stats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { HEAD, openPreparedSite, STALL_BYTES } from "./support/first-visit.ts";
+import { WAITING_LINES } from "./support/waiting-lines.ts";
 
 const WASM = "core/ffmpeg-core.wasm";
 const FILES = { ...ffmpegFiles("ffmpeg"), ...ffmpegFiles("core") };
 const WASM_BYTES = FILES[WASM]?.length ?? 0;
 
-/** Those of docs/site.md. An `async` tag has run or failed by the `load` event. */
-const TWO_LINES = `
-if (!window.Rivulet && document.readyState !== "complete") await new Promise((done) => addEventListener("load", done));
-if (window.Rivulet) await Rivulet.controlled;`;
-
 /** `load` starts the Web Worker, which requests the wasm. */
 const pageOf = (base: string) => `${HEAD}<script type="module">
   import { FFmpeg } from "/ffmpeg/index.js";
   window.hasBegun = true;
-  ${TWO_LINES}
+  ${WAITING_LINES}
   window.wasControlled = navigator.serviceWorker.controller !== null;
   const ffmpeg = new FFmpeg();
   await ffmpeg.load({ coreURL: "/core/ffmpeg-core.js", wasmURL: "${base}/${WASM}" });
