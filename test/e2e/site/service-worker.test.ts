@@ -16,6 +16,7 @@ import {
   storedOnly,
   svgImage,
   text,
+  waitUntilImported,
   workerTag,
 } from "./support/worker-page.ts";
 
@@ -212,9 +213,7 @@ describe("a site's Service Worker", () => {
     const other = await stage.open("/worker.html");
     assert.equal(await controlled(other.page), true);
     await get(viewer.page, "/assets/late.bin");
-    await waitForStats(viewer, ({ resources }) =>
-      resources.some(({ path, originBytes }) => path.endsWith("late.bin") && originBytes === 400_000),
-    );
+    await waitUntilImported(viewer.page, stage.origin.files.get("/assets/late.bin") as Uint8Array);
     await waitForStats(other, ({ peers }) => peers.length > 0);
     stage.origin.faults.set("/assets/late.bin", { status: 503 });
     const got = await get(other.page, "/assets/late.bin");

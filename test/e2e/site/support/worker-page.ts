@@ -131,6 +131,15 @@ export async function storedOnly(page: Page, url: string): Promise<void> {
   await page.reload();
 }
 
+/** Waits until the page has imported a file that the browser has loaded, and so has offered it to its peers. */
+export async function waitUntilImported(page: Page, bytes: Uint8Array): Promise<void> {
+  const body = await page.evaluateHandle(
+    (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0)),
+    Buffer.from(bytes).toString("base64"),
+  );
+  await waitFor(() => page.evaluate(isStored, body), { otherwise: "The file is not in the store" });
+}
+
 /** Whether committed pieces make up the body. It runs in the page. */
 async function isStored(body: Uint8Array): Promise<boolean> {
   const values = await new Promise<unknown[]>((resolve) => {
