@@ -1,8 +1,10 @@
 // The connection to the fake IndexedDB stays in a module.
 import "#test/support/own-process.ts";
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { type TestContext, test } from "node:test";
-import { toHex } from "#sdk/base/bytes.ts";
+import { MIB, toHex } from "#sdk/base/bytes.ts";
+import { hashOf } from "#sdk/client/bodies/piece-verifier.ts";
 import type { ByteRange } from "#sdk/client/responses/response.ts";
 import { gapEnd, storedPart } from "#sdk/site/service-worker/body-parts.ts";
 import { PIECE_BYTES, settled, sha256 } from "../../../support/client/sample.ts";
@@ -16,12 +18,17 @@ const END = VIDEO_BYTES.length;
 /** The part of IndexedDB that reads pieces, and what is stored, by the pieces' hashes. */
 const stored = new Map<string, unknown>();
 let transactions = 0;
+let reads = 0;
 const request = (result: unknown) => {
   const made: { result: unknown; onsuccess?: () => void } = { result };
   setImmediate(() => made.onsuccess?.());
   return made;
 };
-const objectStore = () => ({ get: (key: string) => request(stored.get(key)) });
+const get = (key: string) => {
+  reads++;
+  return request(stored.get(key));
+};
+const objectStore = () => ({ get });
 const transaction = () => {
   transactions++;
   return { objectStore };
@@ -91,6 +98,42 @@ test("of a part that nobody reads on what was read is counted", async (t) => {
   part?.cancel();
   await settled();
   assert.deepEqual(used, [{ start: 10, end: 2 * PIECE_BYTES }]);
+});
+
+const LARGE_BYTES = new Uint8Array(randomBytes(20 * MIB));
+const large = await listedOf(LARGE_BYTES);
+
+/** Stores the large file, with a wrong bit in the piece `damaged`, and opens it. */
+async function openLarge(t: TestContext, damaged?: number) {
+  await store(t, []);
+  for (let piece = 0; piece * large.pieceBytes < large.sizeBytes; piece++) {
+    const bytes = LARGE_BYTES.slice(piece * large.pieceBytes, (piece + 1) * large.pieceBytes);
+    if (piece === damaged) bytes[7] = (bytes[7] ?? 0) ^ 1;
+    stored.set(toHex(hashOf(large, piece)), bytes);
+  }
+  reads = 0;
+  return (await storedPart(large, { start: 0, end: large.sizeBytes }, () => undefined)) ?? assert.fail();
+}
+
+test("a large file is read in few transactions, ahead of the page by at most 8 MiB", async (t) => {
+  const part = await openLarge(t);
+  assert.equal(reads * large.pieceBytes, MIB);
+  let position = 0;
+  for (let bytes = await part.read(); bytes; bytes = await part.read()) {
+    assert.ok(Buffer.from(bytes).equals(LARGE_BYTES.subarray(position, position + bytes.byteLength)));
+    position += bytes.byteLength;
+    const aheadBytes = reads * large.pieceBytes - position;
+    assert.ok(aheadBytes <= 8 * MIB, `${aheadBytes} bytes ahead`);
+    assert.ok(aheadBytes > 0 || position === large.sizeBytes, `the disk is idle at ${position}`);
+  }
+  assert.equal(position, large.sizeBytes);
+  assert.ok(transactions <= 7, `${transactions} transactions`);
+});
+
+test("a damaged piece among those that were read ahead ends the part before it", async (t) => {
+  const part = await openLarge(t, 40);
+  const bytes = Buffer.from(await bytesOfResponse(part));
+  assert.ok(bytes.equals(LARGE_BYTES.subarray(0, 40 * large.pieceBytes)));
 });
 
 test("a store that fails has nothing", async (t) => {

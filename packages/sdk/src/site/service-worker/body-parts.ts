@@ -8,11 +8,17 @@ import { readPieces } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import type { ListedFile } from "./listed-files.ts";
 
-/** How much is read from the store in one transaction. */
-const BATCH_BYTES = 1 * MIB;
+/** How much is read from the store in one transaction. A small one ends sooner, and large ones cost less CPU. */
+const MIN_BATCH_BYTES = 1 * MIB;
+const MAX_BATCH_BYTES = 4 * MIB;
 
-/** The stored pieces with these hashes; none if the store fails or is late. */
-async function readInTime(hashes: readonly string[]): Promise<(Uint8Array | undefined)[]> {
+/** The stored ones of `count` pieces, unverified; none if the store fails or is late. */
+async function readInTime(
+  listed: ListedFile,
+  first: number,
+  count: number,
+): Promise<(Uint8Array | undefined)[]> {
+  const hashes = Array.from({ length: count }, (_, at) => toHex(hashOf(listed, first + at)));
   return (await resultWithin(DEADLINE_MS, readPieces(hashes)).catch(() => undefined)) ?? [];
 }
 
@@ -26,18 +32,24 @@ export async function storedPart(
   onUsed: (used: ByteRange) => void,
 ): Promise<BodyPart | undefined> {
   const { pieceBytes, sizeBytes } = listed;
-  const batchPieces = Math.max(1, Math.floor(BATCH_BYTES / pieceBytes));
+  const endPiece = Math.ceil(end / pieceBytes);
   let position = start;
+  let nextPiece = Math.floor(start / pieceBytes);
   let batch: (Uint8Array | undefined)[] = [];
+  const batches: Promise<typeof batch>[] = [];
+  /** The disk works ahead of the page, by as much as the page has taken, up to one batch. */
+  const readAhead = () => {
+    const aheadBytes = Math.min(MAX_BATCH_BYTES, position - start);
+    if (nextPiece >= endPiece || nextPiece * pieceBytes > position + aheadBytes) return;
+    const count = Math.ceil(Math.min(MAX_BATCH_BYTES, MIN_BATCH_BYTES + 2 * aheadBytes) / pieceBytes);
+    batches.push(readInTime(listed, nextPiece, Math.min(count, endPiece - nextPiece)));
+    nextPiece += count;
+  };
   const readPiece = async (): Promise<Uint8Array | undefined> => {
     const piece = Math.floor(position / pieceBytes);
     if (position >= end) return undefined;
-    if (batch.length === 0) {
-      const batchEnd = Math.min(Math.ceil(end / pieceBytes), piece + batchPieces);
-      // The store has each piece under its hash.
-      const keys = Array.from({ length: batchEnd - piece }, (_, i) => toHex(hashOf(listed, piece + i)));
-      batch = await readInTime(keys);
-    }
+    readAhead();
+    if (batch.length === 0) batch = (await batches.shift()) ?? [];
     const bytes = batch.shift();
     const length = Math.min(pieceBytes, sizeBytes - piece * pieceBytes);
     // The engine deletes damaged pieces when it reads them itself.
@@ -77,8 +89,7 @@ export async function gapEnd(listed: ListedFile, { start, end }: ByteRange): Pro
   const first = Math.floor(start / pieceBytes) + 1;
   const count = Math.ceil(Math.min(end, start + GAP_BYTES) / pieceBytes) - first;
   if (count <= 0) return end;
-  const keys = Array.from({ length: count }, (_, i) => toHex(hashOf(listed, first + i)));
-  const stored = await readInTime(keys);
+  const stored = await readInTime(listed, first, count);
   const inRow = Math.ceil(WORTH_SKIPPING_BYTES / pieceBytes);
   const at = stored.findIndex((_, i) => stored.slice(i, i + inRow).every(Boolean));
   return at < 0 ? end : (first + at) * pieceBytes;
