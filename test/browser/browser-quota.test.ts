@@ -1,5 +1,7 @@
 import { getMany } from "idb-keyval";
+import { MIB } from "#sdk/base/bytes.ts";
 import { minute } from "#sdk/base/time.ts";
+import { RecordStore } from "#sdk/platform/store/record-store.ts";
 import { RecordWriter } from "#sdk/platform/store/record-writer.ts";
 import { equal, hashOf, piece, same } from "../contracts/piece-store.ts";
 import { failingPuts, newDatabase, openQuietly, rawStore, replacing } from "./indexeddb-stage.ts";
@@ -18,7 +20,7 @@ interface Origin {
   count(): Promise<number>;
 }
 
-/** The browser estimates this quota; without one, as Chromium does. */
+/** The browser estimates this quota; without one, far more than there is. */
 function withOrigin(quota: number | undefined, run: (origin: Origin) => Promise<void>): Promise<void> {
   const name = newDatabase();
   const count = async () => (await getMany(ALL.map(hashOf), rawStore(name))).filter(Boolean).length;
@@ -102,6 +104,35 @@ describe("When the site's data grows while a page runs", () => {
       equal(await outcome, "QuotaExceededError");
       equal(await origin.count(), 0);
     }));
+});
+
+describe("Beside a page's large files, which the site may store itself,", () => {
+  /** The site's data leaves 21 MiB. Each file has pieces of 1 MiB. Returns how many the disk has in the end. */
+  async function storedOf(fileMibs: readonly number[]): Promise<number> {
+    let stored = 0;
+    const records = new RecordStore(newDatabase(), 2 * GIB);
+    const value = async () => ({ usage: records.index.bytes, quota: 21 * MIB });
+    await replacing(navigator.storage, { member: "estimate", value }, async () => {
+      for (const [file, mibs] of fileMibs.entries())
+        for (let at = 0; at < mibs; at++) {
+          await records.recount();
+          const write = { bytes: new Uint8Array(MIB), fileBytes: mibs * MIB };
+          await records.write(new Map([[`${file} ${at}`, write]]), []);
+        }
+      stored = records.index.bytes / MIB;
+    });
+    await records.database.close();
+    return stored;
+  }
+
+  for (const [name, fileMibs, storedMibs] of [
+    ["the store keeps a file that fits twice", [10], 10],
+    ["the store keeps nothing of a file that fits once", [11], 0],
+    ["the store evicts earlier files to make room for the site's copy", [3, 3, 3, 17], 4],
+    ["the store leaves room for all shards of a model", [4, 4, 4, 4], 5],
+    ["a file that the site cannot store evicts nothing", [3, 22], 3],
+  ] as const)
+    it(name, async () => equal(await storedOf(fileMibs), storedMibs));
 });
 
 describe("A browser that never gives its estimate", () => {

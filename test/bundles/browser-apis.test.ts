@@ -55,6 +55,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^StorageManager\.getDirectory in share\/element\/receiver\/has-disk/, "in a try"],
   [/^\?\.getAsFileSystemHandle in share\/browser\/selected-files/, "called with ?."],
   [/^StorageManager\.estimate in platform\/store\//, "in a try; `quotaBytes` alone then limits the store"],
+  [/^\?\.(storageBuckets|indexedDB) in platform\/store\/quota-probe/, "behind a feature test"],
   [/^StorageManager\.estimate in share\/browser\/opfs-sink/, "in a try; the free space is then unknown"],
   [
     /^ReadableStreamBYOBReader\.read in share\/browser\/file-source/,

@@ -4,7 +4,7 @@ import type { BrowserContext } from "puppeteer-core";
 import { MIB, toHex } from "#sdk/base/bytes.ts";
 import { hashFile } from "#sdk/client/segments/file-hashes.ts";
 import { sha256 } from "#sdk/platform/crypto.ts";
-import { REFUSAL, SEGMENT } from "#sdk/platform/store/indexeddb-records.ts";
+import { SEGMENT } from "#sdk/platform/store/indexeddb-records.ts";
 import { launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { launchFirefox } from "../../support/firefox.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
@@ -118,7 +118,6 @@ for (const [window, hasEngine] of [
     const { viewer, play } = await watching(t, window, hasEngine);
     assert.ok((await siteWrites(viewer, 17)) < 17);
     await play(viewer, ALL, 0);
-    await waitFor(async () => (await records(viewer)).includes(REFUSAL));
     await play(viewer, [0, 27], 0);
     const lines = await waitFor(() => viewer.console, { until: ({ length }) => length > 0 || !hasEngine });
     assert.deepEqual(

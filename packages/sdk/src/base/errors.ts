@@ -65,7 +65,7 @@ export type ErrorCode =
   | "peers-unreachable"
   /** IndexedDB or OPFS is blocked or failing; a site's pieces stay in memory. Allow site data, or update the browser. */
   | "storage-unavailable"
-  /** The disk or quota is too small for a share. Free space or leave private browsing, then reopen the URL. */
+  /** The disk or quota is too small: a share fails, and a site's pieces stay in memory. Free space or leave private browsing. */
   | "storage-full"
   /** Received data changed on disk, so that part is no longer seeded. Open the share URL again to verify and repair it. */
   | "storage-corrupt"

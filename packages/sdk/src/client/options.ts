@@ -50,8 +50,8 @@ export interface RivuletOptions {
    */
   readonly engineWorker?: string | false | undefined;
   /**
-   * The size of the IndexedDB cache (LRU). It takes at most half of what the site's own data leaves of the browser's quota. On a
-   * TV, or with up to 2 GB of memory, the default is 128 MiB.
+   * The size of the IndexedDB cache (LRU). It takes at most half of what the site's own data leaves of the browser's quota, and
+   * leaves room for the site's own copy of the page's large files. On a TV, or with up to 2 GB of memory, the default is 128 MiB.
    */
   readonly quotaBytes?: number;
   /**

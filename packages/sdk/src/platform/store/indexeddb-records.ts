@@ -120,6 +120,11 @@ export function writeProblem(cause: unknown): RivuletError {
   );
 }
 
+/** As the browser's own refusal. */
+export function noRoom(): DOMException {
+  return new DOMException("The browser's quota has no room beside the site's own data", "QuotaExceededError");
+}
+
 export function isQuotaError(error: unknown): boolean {
   return error instanceof Error && error.name === "QuotaExceededError";
 }

@@ -6,7 +6,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
 import { DEADLINE_MS, withDeadline } from "./deadline.ts";
-import { type PieceIndex, SEGMENT, writeProblem } from "./indexeddb-records.ts";
+import { noRoom, type PieceIndex, SEGMENT, writeProblem } from "./indexeddb-records.ts";
 import { ownBuffer } from "./memory.ts";
 import { bytesOf, RecordStore, type RecordWrite } from "./record-store.ts";
 
@@ -80,6 +80,7 @@ export class IndexedDbStore implements PieceStore {
       onEvicted: (hash) => {
         if (this.#records.allowedBytes === options.quotaBytes) this.#memory.delete(hash);
       },
+      onNoRoom: () => this.#report(noRoom()),
     });
     this.#index = this.#records.index;
     this.#memory = new ByteCache(this.#options.memoryBytes);
@@ -120,12 +121,11 @@ export class IndexedDbStore implements PieceStore {
   async put(hash: string, bytes: Uint8Array, fileBytes = 0): Promise<void> {
     if (this.#closing) return;
     const { pendingBytes } = this.#options;
-    const { allowedBytes } = this.#records;
     const own = ownBuffer(bytes);
     this.#reads.delete(hash);
     this.#remember(hash, own);
     if (!this.#isPaused && own.byteLength <= pendingBytes - bytesOf(this.#pending))
-      await this.#enqueue(hash, { bytes: own, isOversized: fileBytes > allowedBytes });
+      await this.#enqueue(hash, { bytes: own, fileBytes });
     else this.#onChange?.();
   }
 
@@ -254,6 +254,10 @@ export class IndexedDbStore implements PieceStore {
   #pause(cause: unknown): void {
     this.#pausedUntil = Date.now() + this.#pauseMs;
     this.#pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * this.#pauseMs);
+    this.#report(cause);
+  }
+
+  #report(cause: unknown): void {
     if (!this.#hasReported) this.#options.onProblem(writeProblem(cause));
     this.#hasReported = true;
   }

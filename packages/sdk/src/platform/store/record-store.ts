@@ -9,8 +9,8 @@ import { SparedSegments } from "./spared-segments.ts";
 /** The new state of a record: these bytes, or undefined to delete it. */
 export interface RecordWrite {
   readonly bytes: Uint8Array | undefined;
-  /** Its file is larger than the quota. */
-  readonly isOversized?: boolean;
+  /** The size of the file that it is a piece of. */
+  readonly fileBytes?: number;
 }
 
 type Batch = ReadonlyMap<string, RecordWrite>;
@@ -28,6 +28,8 @@ interface RecordStoreListener {
   onGone?(): void;
   /** Not called for the pieces of oversized files that make room for each other. */
   onEvicted?(key: string): void;
+  /** A record is left out, because the browser's quota is small. */
+  onNoRoom?(): void;
 }
 
 /**
@@ -90,6 +92,8 @@ export class RecordStore {
    * @throws DOMException when storage is forbidden or full.
    */
   async write(batch: Batch, used: readonly string[]): Promise<void> {
+    for (const { bytes, fileBytes = 0 } of batch.values())
+      this.#browser.loaded(bytes?.byteLength ?? 0, fileBytes);
     try {
       await this.#write(batch, used);
     } catch (error) {
@@ -106,9 +110,10 @@ export class RecordStore {
     const { index, allowedBytes } = this;
     const changes = new Map<IDBValidKey, unknown>();
     this.#writtenBytes += bytesOf(batch);
-    for (const [key, { bytes, isOversized }] of batch) {
+    for (const [key, { bytes, fileBytes = 0 }] of batch) {
       if (!bytes) index.delete(key);
-      else if (bytes.byteLength <= allowedBytes) index.use(key, bytes.byteLength, isOversized);
+      else if (this.#hasRoom(bytes.byteLength, fileBytes))
+        index.use(key, bytes.byteLength, fileBytes > allowedBytes);
       else continue;
       changes.set(key, bytes).set(indexKey(key), index.get(key));
     }
@@ -121,6 +126,15 @@ export class RecordStore {
       this.#countedAt = 0;
       throw error;
     }
+  }
+
+  /** Where the browser's quota is the limit, a file that exceeds it is left out whole: its evicted pieces would count for a while. */
+  #hasRoom(recordBytes: number, fileBytes: number): boolean {
+    const { allowedBytes } = this;
+    if (allowedBytes === this.#quotaBytes) return recordBytes <= allowedBytes;
+    const hasRoom = Math.max(recordBytes, fileBytes) <= allowedBytes;
+    if (!hasRoom) this.#listener.onNoRoom?.();
+    return hasRoom;
   }
 
   async #commit(changes: Map<IDBValidKey, unknown>): Promise<void> {

@@ -1,5 +1,6 @@
 import { sequence } from "../../base/concurrency.ts";
 import { throwIfAborted } from "../abort.ts";
+import { noRoom } from "./indexeddb-records.ts";
 import { RecordStore } from "./record-store.ts";
 
 /** Adds records to the database of `IndexedDbStore`, within the same quota, for a page that has no engine and reads nothing. */
@@ -28,7 +29,7 @@ export class RecordWriter {
       const isStored = records.index.get(key);
       if (isStored) records.index.use(key, bytes.byteLength);
       await records.write(new Map(isStored ? [] : [[key, { bytes }]]), [key]);
-      if (!records.index.get(key)) throw new DOMException("The store has no room.", "QuotaExceededError");
+      if (!records.index.get(key)) throw noRoom();
     });
   }
 }
