@@ -16,12 +16,19 @@ import { HEAD, LARGE_BYTES, openPreparedSite, STALL_BYTES } from "./support/firs
 async function titleOf(
   t: TestContext,
   files: Record<string, string | Uint8Array>,
-  path: string,
+  { path, isSecondPage = false }: { path: string; isSecondPage?: boolean },
 ): Promise<string> {
   const site = await openPreparedSite(t, { ...files, "empty.html": HEAD });
   await site.holder([path]);
   site.stall([path]);
-  const page = await site.visit("/index.html");
+  const first = isSecondPage ? await site.visit("/empty.html") : undefined;
+  if (first)
+    await waitFor(() =>
+      first.evaluate(
+        "window.Rivulet?.current?.stats.peers.length > 0 && navigator.serviceWorker.controller !== null",
+      ),
+    );
+  const page = await site.visit("/index.html", first?.browserContext());
   const title = await waitFor(() => page.title(), { until: (text) => text.startsWith("done"), seconds: 90 });
   assert.ok(site.origin.log.bytes(path) <= STALL_BYTES + 1);
   assert.deepEqual(site.complaints(), []);
@@ -37,14 +44,14 @@ int main() {
   EM_ASM(document.title = "done " + ($0 >>> 0), sum);
 }`;
 
-test("an Emscripten program gets its preloaded data file from a peer", async (t) => {
+test("an Emscripten program gets its data file, which it loads by XMLHttpRequest, from a peer on a second page", async (t) => {
   const level = bytesOf(LARGE_BYTES);
   const [sources, built] = [plant(t, { "main.c": PROGRAM, "level.bin": level }), plant(t)];
   const flags = ["--preload-file", "level.bin", "-o", join(built, "index.html")];
   execFileSync(program("emcc"), ["main.c", ...flags], { cwd: sources, stdio: "pipe" });
   const files = Object.fromEntries(filesIn(built).map((name) => [name, readFileSync(join(built, name))]));
   const sum = level.reduce((before, byte) => (Math.imul(before, 31) + byte) >>> 0, 0);
-  assert.equal(await titleOf(t, files, "/index.data"), `done ${sum}`);
+  assert.equal(await titleOf(t, files, { path: "/index.data", isSecondPage: true }), `done ${sum}`);
 });
 
 const VIEWER = `import { GLTFLoader } from "three/addons/loaders/GLTFLoader.js";
@@ -97,5 +104,5 @@ test("three.js gets a model from a peer, and reports its progress", async (t) =>
     "models/ship.glb": glbOf(positions),
   };
   const digest = createHash("sha256").update(positions).digest("base64");
-  assert.equal(await titleOf(t, files, "/models/ship.glb"), `done 1 ${digest}`);
+  assert.equal(await titleOf(t, files, { path: "/models/ship.glb" }), `done 1 ${digest}`);
 });
