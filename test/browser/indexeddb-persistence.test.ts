@@ -94,11 +94,12 @@ describe("IndexedDbStore, from one visit to the next", () => {
 
 describe("IndexedDbStore, sparing the disk", () => {
   it("writes many pieces in few transactions", async () => {
-    const store = await openQuietly({ name: newDatabase(), quotaBytes: 100_000 });
+    const name = newDatabase();
+    const store = await openQuietly({ name, quotaBytes: 100_000 });
     const { transaction } = IDBDatabase.prototype;
     let writes = 0;
     const value = function (this: IDBDatabase, ...args: Parameters<typeof transaction>) {
-      if (args[1] === "readwrite") writes++;
+      if (this.name === name && args[1] === "readwrite") writes++;
       return transaction.apply(this, args);
     };
     await replacing(IDBDatabase.prototype, { member: "transaction", value }, async () => {
@@ -109,11 +110,13 @@ describe("IndexedDbStore, sparing the disk", () => {
   });
 
   it("settles all puts of a transaction before the next one ends, although more keep coming", async () => {
-    const store = await openQuietly({ name: newDatabase(), quotaBytes: 100_000 });
+    const name = newDatabase();
+    const store = await openQuietly({ name, quotaBytes: 100_000 });
     const { transaction } = IDBDatabase.prototype;
     let writes = 0;
     const value = function (this: IDBDatabase, ...args: Parameters<typeof transaction>) {
-      if (args[1] === "readwrite" && ++writes < 20) void store.put(hashOf(100 + writes), piece(writes, 100));
+      if (this.name === name && args[1] === "readwrite" && ++writes < 20)
+        void store.put(hashOf(100 + writes), piece(writes, 100));
       return transaction.apply(this, args);
     };
     await replacing(IDBDatabase.prototype, { member: "transaction", value }, async () => {

@@ -55,7 +55,7 @@ export async function replacing<T extends object, K extends keyof T>(
   }
 }
 
-/** Makes the next `times` writes fail like this. Returns how many were tried so far. */
+/** Makes the next `times` writes fail like this, except those that measure the quota. Returns how many were tried so far. */
 export async function failingPuts(
   failure: { readonly name: string; readonly times: number },
   run: (tried: () => number) => Promise<void>,
@@ -63,7 +63,8 @@ export async function failingPuts(
   const put = IDBObjectStore.prototype.put;
   let tried = 0;
   const value = function (this: IDBObjectStore, ...args: Parameters<typeof put>): IDBRequest<IDBValidKey> {
-    if (tried++ < failure.times) throw new DOMException("as the test wants it", failure.name);
+    if (this.name !== "probe" && tried++ < failure.times)
+      throw new DOMException("as the test wants it", failure.name);
     return put.apply(this, args);
   };
   await replacing(IDBObjectStore.prototype, { member: "put", value }, () => run(() => tried));
