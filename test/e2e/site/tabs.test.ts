@@ -189,9 +189,8 @@ describe("the tabs of one browser", () => {
       await becomes(follower, "leader");
       await wake();
       await becomes(viewer.page, "follower");
-      await viewer.page.waitForFunction(
-        () => (window as unknown as PageWindow).Rivulet.current.state === "running",
-      );
+      // It stays hidden, so `waitForFunction` would get no animation frame.
+      await waitFor(() => viewer.page.evaluate('Rivulet.current.state === "running"'));
       await viewer.close();
     });
 });
