@@ -213,6 +213,7 @@ test("a CSP stays as it is and covers the scripts; what it lacks is reported", (
 test("the site's URL path is detected from the URLs of its own files", () => {
   const cases = [
     ['<script src="/assets/app.js"></script>', "/"],
+    ['<img data-rivulet="/docs/logo.png">', "/docs/"],
     ['<link href="/my docs/v2/assets/app.js?v=1">', "/my%20docs/v2/"],
     ['<base href="/app/"><script src="assets/app.js"></script>', "/app/"],
     ['<img src="/other/logo.png"><img src="/logo.png"><img src="/assets/app.js">', "/"],

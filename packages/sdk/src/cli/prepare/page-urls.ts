@@ -106,7 +106,7 @@ export function detectRoot(
   for (const [pagePath, page] of pages) {
     const urls = new PageUrls(page, pagePath, { root: undefined, mirrors });
     for (const element of page.all("script", "link", "img", "source", "video", "audio", "a")) {
-      const written = attributeOf(element, "src") ?? attributeOf(element, "href");
+      const written = ["src", "href", "data-rivulet"].map((name) => attributeOf(element, name)).find(Boolean);
       // The tag of an earlier run says what that run assumed.
       if (!written || attributeOf(element, "data-manifest") !== undefined) continue;
       const path = urls.absolutePathOf(written) ?? "";
