@@ -3,8 +3,7 @@ import { RivuletError } from "../base/errors.ts";
 import { servedResources } from "../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { parseUrl } from "../platform/urls.ts";
-import type { Advice } from "../protocol/advice/causes.ts";
-import { isBackground } from "./advice/symptoms.ts";
+import { type FileAdvisor, isBackground } from "./advice/symptoms.ts";
 import type { AwakePage } from "./awake-page.ts";
 import type { Beacon } from "./beacon.ts";
 import type { ElementServer } from "./element-server.ts";
@@ -18,11 +17,10 @@ import type { SharedRivulet } from "./shared-rivulet.ts";
 import { Visit } from "./visit.ts";
 
 /** A page that has joined its site's tabs. */
-export interface TabPage {
+export interface TabPage extends FileAdvisor {
   readonly page: AwakePage;
   /** See `RivuletGlobal`. Undefined for a viewer, who has no Service Worker. */
   readonly controlled?: Promise<boolean>;
-  adviceOnFiles?(): Advice | undefined;
 }
 
 /** What `rivulet-site.js` exports. */

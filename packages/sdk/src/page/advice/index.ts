@@ -2,7 +2,6 @@
 
 import { fixedWaitMs } from "../../client/deadlines.ts";
 import { pageNotes } from "../../client/page-notes.ts";
-import type { RivuletStats } from "../../client/stats/statistics.ts";
 import { hasSaid, say } from "../../platform/console.ts";
 import { type Advice, CAUSES } from "../../protocol/advice/causes.ts";
 import { ownTabs } from "../../protocol/advice/player-advice.ts";
@@ -22,14 +21,15 @@ const PROBES = new WeakMap<Symptoms, Probes>();
 export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   const notes = pageNotes();
   const own = (await Promise.all([probe(symptoms), inspect(symptoms)])).flat();
-  const { stats } = symptoms.rivulet;
+  const { rivulet, page, looksWithPeers } = symptoms;
+  const { stats } = rivulet;
   const { peerBytes, uploadedBytes, peers, originReasons: originBytes } = stats;
   if (isSharing(stats)) return [];
   const problems = symptoms.problems.filter(({ code }) => code !== "peers-unreachable" || peers.length === 0);
   const logged = [notes.advice, ...problems.map(adviceOfProblem)].filter((advice) => advice !== undefined);
-  const missed = symptoms.page.tabPage?.adviceOnFiles?.();
-  const found = [...logged, ...[...own, missed].filter((advice) => advice !== undefined)];
-  const files = fixedWaitMs(symptoms.page.options) === undefined ? "files" : "patientFiles";
+  const missed = page.tabPage?.adviceOnFiles?.();
+  const found = [...logged, ...own, missed].filter((advice) => advice !== undefined);
+  const files = fixedWaitMs(page.options) === undefined ? "files" : "patientFiles";
   const [first] = rankCauses({ found, originBytes, content: notes.segment ? "video" : files });
   // A visitor's tabs are nothing for the owner to fix.
   notes.cause = CAUSES.find((name) => name === first?.cause && name !== "own-tabs");
@@ -37,19 +37,14 @@ export async function advise(symptoms: Symptoms): Promise<Advice[]> {
   if (!first || logged.some((one) => one === first || (first.fix && one.fix.endsWith(first.fix))))
     return found;
   // A lone visitor has missed nothing.
-  if (first === missed && symptoms.looksWithPeers === 0) return found;
-  const isIdle = symptoms.looksWithPeers >= LOOKS_FOR_PEERS && peerBytes + uploadedBytes === 0;
+  if (first === missed && looksWithPeers === 0) return found;
+  const isIdle = looksWithPeers >= LOOKS_FOR_PEERS && peerBytes + uploadedBytes === 0;
   const { cause, why, fix } = first;
   const text = `${peerBytes > 0 ? "Little" : "Nothing"} comes from peers (${cause}). ${why} ${fix}`;
   if (found.length > 0) say(cause, text);
   else if (isIdle && !CAUSES.some(hasSaid) && REASONS_WITH_PEERS.test(cause))
-    say("idle-peers", text + (notes.segment ? "" : largestFile(stats)));
+    say("idle-peers", text + (page.tabPage?.largestFile?.() ?? ""));
   return found;
-}
-
-function largestFile({ resources }: RivuletStats): string {
-  const [largest] = [...resources].sort((a, b) => b.originBytes - a.originBytes);
-  return largest ? ` The largest file is ${largest.path}.` : "";
 }
 
 /** What takes a request to find out. */

@@ -25,6 +25,13 @@ const MAX_ADVERT = 60;
 /** Peers that were connected at so many looks have had time to deliver. */
 export const LOOKS_FOR_PEERS = 3;
 
+/** Only a website's page has these, so that a viewer's scripts need not have their words. */
+export interface FileAdvisor {
+  adviceOnFiles?(): Advice | undefined;
+  /** A sentence that names it, after a space. */
+  largestFile?(): string;
+}
+
 /** What is observed besides the instance. A `Visit` is one. */
 export interface ObservedPage {
   readonly options: GivenOptions;
@@ -32,7 +39,7 @@ export interface ObservedPage {
   /** Only a script tag observes the page's requests. */
   readonly requests?: { readonly personalHeaders?: ReadonlyMap<string, string> };
   /** Set once a website's page runs an engine. */
-  readonly tabPage?: { adviceOnFiles?(): Advice | undefined } | undefined;
+  readonly tabPage?: FileAdvisor | undefined;
   readonly waiting?:
     | {
         readonly presence: {
