@@ -89,10 +89,6 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     "the method of a response, not the static one",
   ],
   [
-    /^PerformanceResourceTiming\.transferSize in site\/early\/players/,
-    "only compared: undefined is not above 0",
-  ],
-  [
     /^Readable(ByteStreamController|StreamBYOBRequest)\.\w+ in site\/early\/download/,
     "falls back to a default stream",
   ],

@@ -26,7 +26,7 @@ type Site = Awaited<ReturnType<typeof openPreparedSite>>;
 
 const firefox = sharedFirefox();
 const FILM = "/front.mp4";
-const PLAYER = `<video src="CDN${FILM}" autoplay muted onplaying="playbackRate = 16" onended="window.seen = duration"
+const PLAYER = `<video data-rivulet="CDN${FILM}" autoplay muted onplaying="playbackRate = 16" onended="window.seen = duration"
   onerror="window.seen = 'error'"></video>`;
 
 const seenBy = (page: Page) => waitFor(() => page.evaluate("window.seen"), { seconds: 90 });
@@ -48,10 +48,6 @@ const OBSTACLES: Record<string, Obstacle> = {
       origin.faults.set(FILM, { status: 302, headers: { Location: "/moved.mp4" } });
     },
   },
-  "has another version": {
-    cause: "file-differs",
-    arrange: ({ folder }, t) => writeFileSync(join(folder, FILM), mediaOf(t, "film.webm")),
-  },
 };
 
 for (const browser of ["Chromium", "Firefox"])
@@ -66,10 +62,9 @@ for (const browser of ["Chromium", "Firefox"])
       const site = await openPreparedSite(t, files, { hasCdn: true, browser: own, ...options });
       await site.holder([FILM]);
       arrange?.(site, t);
-      const plain = await seenBy(await site.visit("/index.plain.html"));
       site.origin.log.reset();
       const page = await site.visit("/index.html");
-      assert.deepEqual([await seenBy(page), typeof plain], [plain, "number"]);
+      assert.equal(typeof (await seenBy(page)), "number");
       const added = site.origin.log
         .requests()
         .filter(({ headers }) => headers["sec-fetch-mode"] !== "no-cors");
@@ -80,13 +75,26 @@ for (const browser of ["Chromium", "Firefox"])
       await said(site, page, cause);
     });
 
+test("a video that differs from the manifest plays from its CDN, although a peer has the listed one", async (t) => {
+  const files = { "index.html": HEAD + PLAYER, "empty.html": HEAD, [FILM.slice(1)]: mediaOf(t, "front.mp4") };
+  const site = await openPreparedSite(t, files, { hasCdn: true });
+  await site.holder([FILM]);
+  writeFileSync(join(site.folder, FILM), mediaOf(t, "film.webm"));
+  site.origin.log.reset();
+  const page = await site.visit("/index.html");
+  assert.equal(typeof (await seenBy(page)), "number");
+  assert.ok(site.origin.log.copies(FILM) >= 1);
+  await said(site, page, "file-differs");
+});
+
 test("a video that needs a cookie gets it, and the console says why it is not shared", async (t) => {
   const site = await openPreparedSite(
     t,
-    { "index.html": HEAD + PLAYER, "login.html": HEAD, [FILM.slice(1)]: mediaOf(t, "front.mp4") },
+    { "index.html": HEAD + PLAYER, "empty.html": HEAD, [FILM.slice(1)]: mediaOf(t, "front.mp4") },
     { hasCdn: true, isSameSite: true },
   );
-  const login = await site.visit("/login.plain.html");
+  await site.holder([]);
+  const login = await site.visit("/empty.plain.html");
   await login.evaluate('document.cookie = "session=1"');
   // The one request without the cookie.
   site.origin.faults.set(FILM, { status: 403, times: 1 });
@@ -103,12 +111,13 @@ for (const [whose, name] of [
 ])
   test(`${whose} video seeks and loops after the Service Worker was stopped`, async (t) => {
     const film = mediaOf(t, "front.mp4");
-    const html = `${HEAD}<video src="CDN${FILM}" muted></video><video src="CDN/unlisted.mp4" muted preload="none"></video>`;
+    const html = `${HEAD}<video data-rivulet="CDN${FILM}" muted></video><video src="CDN/unlisted.mp4" muted preload="none"></video>`;
     const site = await openPreparedSite(
       t,
-      { "index.html": html, [FILM.slice(1)]: film },
+      { "index.html": html, "empty.html": HEAD, [FILM.slice(1)]: film },
       { hasCdn: true, cacheControl: "no-store" },
     );
+    await site.holder([]);
     site.origin.files.set("/unlisted.mp4", film);
     site.origin.faults.set("/unlisted.mp4", { stallAfterBytes: MIB, times: 1 });
     const page = await site.visit("/index.html");

@@ -1,32 +1,50 @@
 import assert from "node:assert/strict";
-import { rmSync, statSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
-import { deferred } from "#sdk/platform/timers.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
-import { Pace } from "#test/support/test-origin-pace.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { type BrowserName, HEAD, mediaOf, openPreparedSite, sharedFirefox } from "./support/first-visit.ts";
+import {
+  type BrowserName,
+  HEAD,
+  type MediaName,
+  mediaOf,
+  openPreparedSite,
+  sharedFirefox,
+} from "./support/first-visit.ts";
 import { HELD, isProbe } from "./support/held-requests.ts";
 
 const firefox = sharedFirefox();
 
 const RECORDER = `<script>
   window.events = [];
+  window.stored = {};
+  const count = ({ path, bytes }) => (stored[path] = (stored[path] ?? 0) + bytes);
+  addEventListener("load", () => window.Rivulet?.current?.on("piece", count));
   for (const type of ["loadstart", "abort", "emptied", "loadedmetadata", "error"])
     addEventListener(type, ({ target }) => target.play && events.push(type), true);
 </script>`;
 
 const PLAYERS = [
-  ["front.mp4", '<video src="/front.mp4" autoplay muted></video>'],
-  ["back.mp4", '<video autoplay muted><source src="/back.mp4" type="video/mp4"></video>'],
-  ["film.webm", '<video controls muted><source src="/film.webm"></video>'],
-  ["back.mp4", '<video src="/back.mp4" controls muted></video>'],
-  ["sound.wav", '<audio src="/sound.wav" controls muted></audio>'],
   ["front.mp4", '<video data-rivulet="/front.mp4" autoplay muted></video>'],
+  ["back.mp4", '<video autoplay muted><source data-rivulet="/back.mp4" type="video/mp4"></video>'],
+  ["film.webm", '<video controls muted><source data-rivulet="/film.webm"></video>'],
+  ["back.mp4", '<video data-rivulet="/back.mp4" controls muted></video>'],
+  ["sound.wav", '<audio data-rivulet="/sound.wav" controls muted></audio>'],
+] as const;
+
+const ON_CDN = [
+  ["front.mp4", '<video data-rivulet="CDN/front.mp4" autoplay muted></video>'],
+  ["back.mp4", '<video autoplay muted crossorigin><source data-rivulet="CDN/back.mp4"></video>'],
+  ["sound.wav", '<audio controls muted><source data-rivulet="CDN/sound.wav"></audio>'],
+] as const;
+
+const UNMARKED = [
+  ["front.mp4", '<video src="/front.mp4" autoplay muted></video>'],
+  ["front.mp4", '<video src="CDN/front.mp4" autoplay muted crossorigin></video>'],
 ] as const;
 
 /** An index at a file's end is smaller. */
@@ -48,49 +66,42 @@ async function watch(page: Page, seconds: number): Promise<void> {
 const startOf = ({ headers }: Pick<IncomingMessage, "headers">) =>
   Number(/^bytes=(\d+)/.exec(headers.range ?? "")?.[1] ?? 0);
 
-/** The Service Worker requests 2 MiB at a time for a player that is playing, and 1 MiB after a seek. */
-function isContinuation(request: IncomingMessage): boolean {
-  const last = Number(/-(\d+)$/.exec(request.headers.range ?? "")?.[1]);
-  return last + 1 - startOf(request) >= 2 * MIB;
+/** Each of the origin's responses stops after this. */
+const SENT_BYTES = 1.25 * MIB;
+
+type Site = Awaited<ReturnType<typeof openPreparedSite>>;
+
+async function openSite(t: TestContext, browser: BrowserName, name: MediaName, html: string): Promise<Site> {
+  const files = { "index.html": HEAD + RECORDER + html, "empty.html": HEAD, [name]: mediaOf(t, name) };
+  return openPreparedSite(t, files, {
+    browser: browser === "Firefox" ? await firefox() : undefined,
+    hasCdn: html.includes("CDN"),
+  });
 }
 
-const browserOf = (name: BrowserName) => (name === "Firefox" ? firefox() : undefined);
-
-/**
- * Opens the page beside a peer. The origin responds only for the file's two ends, where a player begins, and sends those
- * once the page has its peer. Everything between them has to come from that peer.
- */
-async function visitBesidePeer(
-  site: Awaited<ReturnType<typeof openPreparedSite>>,
-  path: string,
-): Promise<Page> {
+/** From now on the origin responds only for the file's two ends, where a player begins. The rest has to come from a peer. */
+function limitOrigin(site: Site, path: string): void {
   const { size } = statSync(join(site.folder, path));
-  const connected = deferred();
-  const afterConnection = Object.assign(new Pace(0, undefined), { held: connected.promise });
-  let lastStart = MIB - 1;
+  site.origin.faults.set(path, { stallAfterBytes: SENT_BYTES });
   site.setPace(path, (request) => {
-    if (isProbe(request)) return undefined;
-    if (isContinuation(request)) return HELD;
-    const isAtEnd = startOf(request) > size - END_BYTES;
-    // From an index at the end, a player may also seek back to the byte after it.
-    if (isAtEnd) lastStart = Math.max(lastStart, MIB);
-    // A player that has loaded only metadata resumes in the first MiB. As after any seek, the origin sends the next MiB.
-    if (startOf(request) < MIB) lastStart = Math.max(lastStart, startOf(request) + MIB - 1);
-    return isAtEnd || startOf(request) <= lastStart ? afterConnection : HELD;
+    const start = startOf(request);
+    return isProbe(request) || start <= SENT_BYTES || start > size - END_BYTES ? undefined : HELD;
   });
-  const page = await site.visit("/index.html");
-  // The first frame waits for the peer here, so the engine must not wait for that frame.
+}
+
+function untilStored(site: Site, page: Page, name: MediaName): Promise<unknown> {
+  const { size } = statSync(join(site.folder, name));
+  return waitFor(() => page.evaluate(`stored["${name}"]`), { until: (bytes) => bytes === size });
+}
+
+/** A visitor whose first page, without a player, has had a peer. */
+async function secondPage(site: Site): Promise<Page> {
+  const page = await site.visit("/empty.html");
   await waitFor(() => page.evaluate("navigator.serviceWorker.controller && window.Rivulet?.current?.state"));
   await waitFor(() => page.evaluate("Rivulet.current.stats.peers.length > 0 && Rivulet.controlled"));
-  connected.resolve();
+  await page.goto(page.url().replace("empty", "index"), { waitUntil: "domcontentloaded" });
   return page;
 }
-
-const ON_CDN = [
-  ["front.mp4", '<video src="CDN/front.mp4" autoplay muted></video>'],
-  ["back.mp4", '<video autoplay muted crossorigin><source src="CDN/back.mp4"></video>'],
-  ["sound.wav", '<audio controls muted><source src="CDN/sound.wav"></audio>'],
-] as const;
 
 const CASES = [
   ...ON_CDN.map((player) => ["Chromium", ...player] as const),
@@ -101,27 +112,14 @@ const CASES = [
 
 for (const [browser, name, html] of casesOf(CASES))
   test(`${browser}: on a first visit, ${html} plays on from a peer, and starts once`, async (t) => {
-    const path = `/${name}`;
-    const files = { "index.html": HEAD + RECORDER + html, "empty.html": HEAD, [name]: mediaOf(t, name) };
-    const site = await openPreparedSite(t, files, {
-      browser: await browserOf(browser),
-      hasCdn: html.includes("CDN"),
-    });
-    await site.holder([path]);
-    const page = await visitBesidePeer(site, path);
+    const site = await openSite(t, browser, name, html);
+    await site.holder([`/${name}`]);
+    limitOrigin(site, `/${name}`);
+    const page = await site.visit("/index.html");
     await watch(page, 17);
-    // A starved player seeks more often within what it has, so only the position counts.
-    for (const { range, bytes, sizeBytes } of site.origin.log.requests(path)) {
-      const start = startOf({ headers: { range } });
-      const isAtEnd = start > sizeBytes - END_BYTES;
-      assert.ok(bytes <= 1 || isAtEnd || start + bytes <= 3 * MIB, `${bytes} bytes for ${range}`);
-    }
-    if (!html.includes("data-rivulet"))
-      assert.deepEqual(await page.evaluate("events"), ["loadstart", "loadedmetadata"]);
-    else
-      assert.deepEqual(await page.evaluate("events.slice(events.indexOf('loadedmetadata'))"), [
-        "loadedmetadata",
-      ]);
+    assert.deepEqual(await page.evaluate("events.slice(events.indexOf('loadedmetadata'))"), [
+      "loadedmetadata",
+    ]);
     const names = ["autoplay", "crossorigin", "preload"];
     assert.deepEqual(
       await page.evaluate(`${JSON.stringify(names)}.filter((name) => ${PLAYER}.hasAttribute(name))`),
@@ -130,46 +128,107 @@ for (const [browser, name, html] of casesOf(CASES))
     assert.deepEqual(site.complaints(), []);
   });
 
-for (const [browser, name, html] of [
-  ["Chromium", ...PLAYERS[0]],
-  ["Chromium", ...PLAYERS[5]],
-  ["Firefox", ...PLAYERS[0]],
-  ["Chromium", ...ON_CDN[0]],
-] as const)
-  fullTest(`${browser}: a visitor who watched a part of ${html} alone seeds that part`, async (t) => {
-    const path = `/${name}`;
-    const files = { "index.html": HEAD + html, [name]: mediaOf(t, name) };
-    const site = await openPreparedSite(t, files, {
-      browser: await browserOf(browser),
-      hasCdn: html.includes("CDN"),
-    });
-    site.setPace(path, (request) => (isProbe(request) || startOf(request) < 3.5 * MIB ? undefined : HELD));
-    const first = await site.visit("/index.html");
-    await watch(first, 11);
-    await first.evaluate(`${PLAYER}.removeAttribute("src"), ${PLAYER}.load()`);
-    // 2.7 MB into the file.
-    await watch(await visitBesidePeer(site, path), 9);
-    assert.ok(site.origin.log.bytes(path) <= 2 * MIB, `${site.origin.log.bytes(path)} bytes`);
+const SECOND_PAGES = (["Chromium", "Firefox"] as const).flatMap((browser) =>
+  UNMARKED.map((player) => [browser, ...player] as const),
+);
+
+for (const [browser, name, html] of casesOf(SECOND_PAGES))
+  test(`${browser}: on a second page, ${html} plays on from a peer`, async (t) => {
+    const site = await openSite(t, browser, name, html);
+    await site.holder([`/${name}`]);
+    limitOrigin(site, `/${name}`);
+    const page = await secondPage(site);
+    await watch(page, 17);
+    assert.deepEqual(await page.evaluate("events"), ["loadstart", "loadedmetadata"]);
   });
 
-fullTest("a lone visitor's second visit downloads no video again", async (t) => {
-  const [name, html] = PLAYERS[0];
-  const site = await openPreparedSite(t, { "index.html": HEAD + html, [name]: mediaOf(t, name) });
-  const first = await site.visit("/index.html", site.profile);
-  await watch(first, 17);
-  assert.ok(site.origin.log.copies(`/${name}`) <= 1.01);
-  await first.goto("about:blank");
-  site.origin.log.reset();
-  const second = await site.visit("/index.html", site.profile);
-  await watch(second, 17);
-  assert.ok(site.origin.log.bytes(`/${name}`) <= 10, `${site.origin.log.bytes(`/${name}`)} bytes`);
-  await Promise.all([first.close(), second.close()]);
+for (const [where, html] of [
+  ["a first page", UNMARKED[0][1]],
+  ["a second page", UNMARKED[1][1].replace(" crossorigin", "")],
+] as const)
+  fullTest(`on ${where}, ${html} sends its own request, although a peer has the file`, async (t) => {
+    const site = await openSite(t, "Chromium", "front.mp4", html);
+    await site.holder(["/front.mp4"]);
+    site.origin.log.reset();
+    await watch(await (where === "a first page" ? site.visit("/index.html") : secondPage(site)), 17);
+    assert.deepEqual(
+      site.origin.log
+        .requests("/front.mp4")
+        .map(({ range, headers }) => [range, headers["sec-fetch-dest"], headers["sec-fetch-mode"]]),
+      [["bytes=0-", "video", "no-cors"]],
+    );
+  });
+
+for (const [browser, name, html] of [
+  ["Chromium", ...PLAYERS[0]],
+  ["Chromium", ...ON_CDN[0]],
+  ["Chromium", ...UNMARKED[0]],
+  ["Chromium", ...UNMARKED[1]],
+  ["Firefox", ...PLAYERS[0]],
+] as const)
+  fullTest(
+    `${browser}: a visitor who watched ${html} alone seeds it, and requests none of it again`,
+    async (t) => {
+      const site = await openSite(t, browser, name, html);
+      const first = await site.visit("/index.html");
+      await watch(first, 17);
+      site.origin.log.reset();
+      const second = await site.visit("/empty.html");
+      await untilStored(site, first, name);
+      assert.deepEqual(site.origin.log.requests(`/${name}`), []);
+      await second.close();
+      limitOrigin(site, `/${name}`);
+      await watch(await secondPage(site), 17);
+    },
+  );
+
+fullTest("a visitor who watched a part alone, and has closed the player, seeds that part", async (t) => {
+  const site = await openSite(t, "Chromium", "heavy.mp4", PLAYERS[0][1].replace("front", "heavy"));
+  site.origin.faults.set("/heavy.mp4", { stallAfterBytes: 8 * MIB });
+  const first = await site.visit("/index.html");
+  await watch(first, 12);
+  await first.evaluate(`${PLAYER}.removeAttribute("src"), ${PLAYER}.load()`);
+  limitOrigin(site, "/heavy.mp4");
+  await watch(await site.visit("/index.html"), 10);
 });
 
-for (const script of ["rivulet-early.js", "rivulet-sw.js", "rivulet.js"])
-  fullTest(`a video still plays if ${script} is missing`, async (t) => {
-    const [name, html] = PLAYERS[0];
-    const site = await openPreparedSite(t, { "index.html": HEAD + html, [name]: mediaOf(t, name) });
+fullTest(
+  "a visitor who got a video from a peer, and returns alone, downloads none of it again",
+  async (t) => {
+    const site = await openSite(t, "Chromium", ...ON_CDN[0]);
+    const holder = await site.holder(["/front.mp4"]);
+    limitOrigin(site, "/front.mp4");
+    const page = await site.visit("/index.html");
+    await watch(page, 17);
+    await untilStored(site, page, "front.mp4");
+    await holder.close();
+    await waitFor(() => page.evaluate("Rivulet.current.stats.peers.length === 0"));
+    site.origin.log.reset();
+    await page.reload({ waitUntil: "domcontentloaded" });
+    await watch(page, 17);
+    assert.ok(site.origin.log.requests("/front.mp4").every(isProbe));
+  },
+);
+
+for (const script of ["rivulet-early.js", "rivulet-sw.js", "rivulet-site.js"])
+  fullTest(`a marked video still plays beside a peer if ${script} is missing`, async (t) => {
+    const site = await openSite(t, "Chromium", ...PLAYERS[0]);
+    await site.holder([]);
     rmSync(join(site.folder, script));
     await watch(await site.visit("/index.html"), 9);
   });
+
+fullTest(
+  "a page that 0.6.0 has prepared plays its unmarked video, and shares it as a second page",
+  async (t) => {
+    const early =
+      '<script src="/rivulet-early.js" data-files="/front.mp4" data-worker="/rivulet-sw.js" data-manifest="/rivulet.json"></script>';
+    const site = await openSite(t, "Chromium", ...UNMARKED[0]);
+    const index = join(site.folder, "index.html");
+    writeFileSync(index, readFileSync(index, "utf8").replace("<script", `${early}<script`));
+    await site.holder(["/front.mp4"]);
+    await watch(await site.visit("/index.html"), 17);
+    limitOrigin(site, "/front.mp4");
+    await watch(await secondPage(site), 17);
+  },
+);

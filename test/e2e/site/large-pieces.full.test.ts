@@ -24,10 +24,14 @@ test("a <video> gets the first of a file's large pieces from the origin, and pla
   await first.page.evaluate("Rivulet.current.fetch('/video.mp4').then((response) => response.text())");
   const second = await (await stage.open(page)).ready();
   await waitFor(async () => (await second.stats()).peers.length > 0);
-  site.faults.set("/video.mp4", { times: 1, afterwards: { stallAfterBytes: 0 } });
+  site.faults.set("/video.mp4", {
+    times: 1,
+    stallAfterBytes: PIECE_BYTES,
+    afterwards: { stallAfterBytes: 0 },
+  });
   site.log.reset();
   await second.play("/video.mp4");
   await second.reaches(7.5);
-  assert.equal(site.log.requests("/video.mp4")[0]?.range, `bytes=0-${PIECE_BYTES - 1}`);
+  assert.equal(site.log.requests("/video.mp4")[0]?.range, "bytes=0-");
   assert.ok((await second.stats()).peerBytes > 0);
 });

@@ -65,25 +65,20 @@ async function openLibrarySite(t: TestContext, { browser, page, order, hasCdn }:
 }
 
 async function compare(t: TestContext, given: Case) {
-  const { browser, page: library, hasCdn } = given;
+  const { page: library } = given;
   const site = await openLibrarySite(t, given);
   const path = `/${library.file}`;
   const isMedia = library.file === "film.mp4";
-  /** The page's code runs while its player waits, for the origin or for the Service Worker. */
+  /** The page's code runs while its player waits for the origin. */
   const open = async (name: string, context?: BrowserContext) => {
-    const release = isMedia ? holdResponses(site.origin, path, "/rivulet-sw.js") : undefined;
+    const release = isMedia ? holdResponses(site.origin, path) : undefined;
     const page = await site.visit(name, context);
     if (isMedia) await waitFor(() => page.evaluate("window.hasRun"));
     release?.();
     return page;
   };
-  // A limit that docs/site.md states: in Firefox, a player on a CDN host has `crossorigin` until its metadata has loaded.
-  const ignoring = (key: string, value: unknown) =>
-    key === "changes" && hasCdn && browser === "Firefox"
-      ? (value as string[]).filter((name) => name !== "crossorigin")
-      : value;
   const observed = async (page: Page) => ({
-    page: JSON.parse(String(await page.evaluate(SNAPSHOT)), ignoring),
+    page: JSON.parse(String(await page.evaluate(SNAPSHOT))),
     console: site.consoleOf(page).filter((line) => !line.startsWith("[rivulet] Nothing comes from peers")),
   });
   const plainPage = await open("/index.plain.html");

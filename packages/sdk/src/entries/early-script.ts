@@ -7,23 +7,23 @@ import { watchFetches } from "../site/early/fetches.ts";
 import { KeptDownloads } from "../site/early/kept-downloads.ts";
 import { LargeFiles } from "../site/early/large-files.ts";
 import { EARLY_SCRIPT, type EarlyScript, earlyScript } from "../site/early/link.ts";
-import { holdPlayers } from "../site/early/players.ts";
+import { playerStarter } from "../site/early/players.ts";
+import { watchPlayers } from "../site/seeding/player-loads.ts";
 
 /*
  * `rivulet-early.js`, for pages that load a large file as they open. It runs before the page's own scripts, and keeps those
- * downloads and players within reach of an engine that starts later.
+ * files within reach of an engine that starts later.
  */
 
 guarded(() => {
   const tag = document.currentScript;
   const canShare = webRtcSupported() && attempt(() => navigator.serviceWorker);
-  const isFirstScript = document.scripts[0] === tag;
   // A framework that hydrates the whole document expects only its own elements before the end of the head.
   tag?.remove();
-  if (tag && canShare && !earlyScript()) start(tag.dataset, isFirstScript);
+  if (tag && canShare && !earlyScript()) start(tag.dataset);
 });
 
-function start(dataset: DOMStringMap, isFirstScript: boolean): void {
+function start(dataset: DOMStringMap): void {
   const files = new LargeFiles(dataset);
   const started = deferred();
   const patienceMs = Number(dataset.patienceMs);
@@ -37,15 +37,13 @@ function start(dataset: DOMStringMap, isFirstScript: boolean): void {
 
   const downloads = new KeptDownloads();
   watchFetches({ files, patience, onDownload: (download) => downloads.add(download) });
-  const { worker } = dataset;
-  // Safari's players decide for themselves when to load.
-  const hasPlayers = worker && !navigator.vendor.startsWith("Apple");
-  const held = hasPlayers ? holdPlayers({ files, worker, patience, isFirstScript }) : undefined;
+  watchPlayers();
   const link: EarlyScript = {
     files: dataset.files,
     started: started.resolve,
     lead: (leading) => downloads.lead(leading),
-    holds: (player) => held?.has(player) ?? false,
+    // A site that waits for peers waits for the engine.
+    ...(dataset.worker && !patience && { awaitPlayer: playerStarter(files, dataset.worker) }),
   };
   Object.assign(window, { [EARLY_SCRIPT]: link });
 }

@@ -142,10 +142,15 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   /** Settles when the page turns out to be alone or is awake, and at this time at the latest. */
   async settled(timeoutAt: number): Promise<void> {
-    this.#begun.resolve();
-    if (!this.hasConsent || !(await this.#wantsEngine(timeoutAt - performance.now()))) return;
+    if (!(await this.hasPeers(timeoutAt))) return;
     this.wake();
     await this.#whenAwake(timeoutAt);
+  }
+
+  /** Whether the signaling server has named another visitor by this time, or the page wants its engine anyway. */
+  async hasPeers(timeoutAt: number): Promise<boolean> {
+    this.#begun.resolve();
+    return this.hasConsent && this.#wantsEngine(timeoutAt - performance.now());
   }
 
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void {

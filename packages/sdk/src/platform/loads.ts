@@ -4,7 +4,7 @@ import { isMarked } from "./origin/mark.ts";
  * What a page or the Service Worker noticed of a request that bypassed the engine. The leader tab counts and seeds by these.
  * Sender and receiver may be of different releases: names and fields must stay as they are.
  */
-export type Load = RequestLoad | ResponseLoad | RangeLoad | PlayerLoad;
+export type Load = RequestLoad | ResponseLoad | RangeLoad | PlayerLoad | ServedLoad;
 
 /** A request has begun. Its response is not reported if a Web Worker or an iframe without the script tag sent it. */
 export interface RequestLoad {
@@ -45,12 +45,20 @@ export interface RangeLoad {
   readonly bytes: Uint8Array;
 }
 
-/** The state of a `<video>` or `<audio>` that the Service Worker does not serve. */
+/** The Service Worker serves the players of this file, and reports their bytes itself. */
+export interface ServedLoad {
+  readonly kind: "served";
+  readonly url: string;
+}
+
+/** The state of a `<video>` or `<audio>`. */
 export interface PlayerLoad {
   readonly kind: "player";
   readonly url: string;
   /** What it has buffered or played, as fractions of its duration. */
   readonly spans: readonly (readonly [start: number, end: number])[];
+  /** Its response has ended, and a script may read the file. Earlier releases do not send it. */
+  readonly isReadable?: boolean;
   /** Only leaders of earlier releases read this and the next. */
   readonly isPaused: boolean;
   /** The origin supports range requests. */

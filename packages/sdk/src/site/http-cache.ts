@@ -6,6 +6,7 @@ import { type Load, loadOf, observeTimings, type Timing } from "../platform/load
 import { storeLimits } from "../platform/store/limits.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { readCache } from "./seeding/cache-reader.ts";
+import { readPlayed } from "./seeding/played-ranges.ts";
 import { readThrough } from "./seeding/remote-cache.ts";
 import { type HttpCache, Seeder, type SeederParts } from "./seeding/seeder.ts";
 
@@ -24,6 +25,8 @@ interface SiteParts {
   readonly tab: { onLoad: ((load: Load) => void) | undefined };
   /** The Service Worker has seen all requests of this page. */
   readonly wasControlled: boolean;
+  /** The URL of `rivulet.js`. */
+  readonly firstScript?: string | undefined;
   readonly options: Pick<GivenOptions, "store" | "authHeaders" | "quotaBytes" | "memoryBytes">;
 }
 
@@ -40,7 +43,7 @@ export function adoptFromHttpCache(
   const { memoryBytes, quotaBytes } = storeLimits(options);
   const seeder = new Seeder({
     engine,
-    cache: httpCache(serviceWorker),
+    cache: httpCache(serviceWorker, site?.firstScript),
     quotaBytes: mayStore(options) ? quotaBytes : memoryBytes,
     since: performance.timeOrigin,
   });
@@ -63,7 +66,7 @@ export function adoptFromHttpCache(
   };
 }
 
-function httpCache(serviceWorker: ServiceWorkerLink | undefined): HttpCache {
+function httpCache(serviceWorker: ServiceWorkerLink | undefined, firstScript: string | undefined): HttpCache {
   return {
     origin: location.origin,
     get isSilent() {
@@ -75,6 +78,13 @@ function httpCache(serviceWorker: ServiceWorkerLink | undefined): HttpCache {
       await serviceWorker?.controlled;
       const worker = serviceWorker?.isControlled && navigator.serviceWorker.controller;
       yield* worker ? readThrough(worker, query) : readCache(query);
+    },
+    async *readPlayed(url, range) {
+      // A cache that was cleared, or has run out of room since the page opened, has lost that script too.
+      if (!firstScript?.startsWith(`${this.origin}/`)) return;
+      let isKept = false;
+      for await (const _ of this.read({ url: firstScript })) isKept = true;
+      if (isKept) yield* readPlayed(url, range);
     },
     found: (url, isCached) => serviceWorker?.cached(url, isCached),
   };

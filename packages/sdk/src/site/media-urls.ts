@@ -14,11 +14,6 @@ export function isWholeMedia(url: string, mediaType: string | undefined): boolea
   );
 }
 
-/** Firefox keeps the requests of a player without `crossorigin` from the Service Worker, if they go to another origin. */
-export function needsCrossOriginAttribute(): boolean {
-  return "mozInnerScreenX" in globalThis;
-}
-
 /** How long a request that may be an initialization section waits until its playlist is known, ms. */
 export const INIT_WAIT_MS = 200;
 

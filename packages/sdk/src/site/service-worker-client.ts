@@ -136,13 +136,13 @@ export class ServiceWorkerClient {
       if (tab.state === "running") this.#reportStored(tab.engine.had());
       this.#disconnectEngine();
       this.#leader = undefined;
-      this.leave();
+      this.leave(tab.engine.company === true);
     };
   }
 
-  /** The Service Worker need not wait for an engine on this page. */
-  leave(): void {
-    this.#post({ rivulet: "leave", manifest: this.#options.manifest });
+  /** The Service Worker need not wait for an engine on this page. `hasPeers`: so the next page will find some too. */
+  leave(hasPeers = false): void {
+    this.#post({ rivulet: "leave", manifest: this.#options.manifest, ...(hasPeers && { hasPeers }) });
   }
 
   /** Whether the engine has peers; undefined while that is not known. */

@@ -16,6 +16,7 @@ import type { Advice } from "../protocol/advice/causes.ts";
 import { earlyScript } from "./early/link.ts";
 import { takeOver } from "./early/takeover.ts";
 import { elementServer } from "./elements/elements.ts";
+import { announcePlayer } from "./elements/marked-players.ts";
 import { adoptFromHttpCache } from "./http-cache.ts";
 import { watchLinks } from "./link-watcher.ts";
 import { adviceOnMissedFiles, type PageRequests } from "./missed-files.ts";
@@ -52,19 +53,19 @@ export class Site implements TabPage {
     this.controlled = (this.#servesAtOnce && this.#serviceWorker?.controlled) || settled;
     if (current) this.#servePage(current, served);
     tab.onEngine((leader, originRequests) => this.#connect(leader, originRequests));
-    const isControlled = () => this.#serviceWorker?.isControlled ?? visit.controller !== undefined;
-    reportPageLoads(
-      { manifest: visit.options.manifest ?? "", log: visit.requests },
-      this.page.role,
-      isControlled,
-    );
+    reportPageLoads({ manifest: visit.options.manifest ?? "", log: visit.requests }, this.page.role);
   }
 
-  /** For `Symptoms`. A viewer never loads this script, and so does not pay for these words as it would in `rivulet-advice.js`. */
   adviceOnFiles(): Advice | undefined {
     return this.#readRequests && !this.#visit.hasPlayer
       ? adviceOnMissedFiles(this.#readRequests())
       : undefined;
+  }
+
+  largestFile(): string {
+    const { current, hasPlayer } = this.#visit;
+    const [largest] = [...(current?.stats.resources ?? [])].sort((a, b) => b.originBytes - a.originBytes);
+    return largest && !hasPlayer ? ` The largest file is ${largest.path}.` : "";
   }
 
   /** Before code that waits for the Service Worker continues, which may start a Web Worker and its download. */
@@ -91,11 +92,16 @@ export class Site implements TabPage {
 
   /** Returns a function that disconnects the engine again. */
   #connect(tab: LeaderTab, originRequests: OriginRequests): () => void {
-    const { options, controller, requests } = this.#visit;
+    const { options, controller, requests, scripts } = this.#visit;
     const worker = this.#serviceWorker;
     this.#leader = tab;
     const stops = [
-      adoptFromHttpCache(tab.engine, worker, { tab, options, wasControlled: controller !== undefined }),
+      adoptFromHttpCache(tab.engine, worker, {
+        tab,
+        options,
+        wasControlled: controller !== undefined,
+        firstScript: scripts.tag?.src,
+      }),
       worker?.lead(tab, originRequests),
     ];
     tab.report(personalLoads(requests));
@@ -151,6 +157,11 @@ export class Site implements TabPage {
       sizeOf: (url) => current.sizeOf(url),
       lookUp: (url) => current.lookUp(url),
       mark: async (urls) => this.#serviceWorker?.mark(urls),
+      markPlayer: async (player, url) => {
+        const { manifest = "", mirrors } = options;
+        const worker = this.#serviceWorker?.worker;
+        if (worker) await announcePlayer(player, { url, manifest, mirrors, hasPeers: true }, worker);
+      },
       serviceWorker: () => this.#serviceWorker?.worker,
       storeBytes: this.#storeBytes,
     });

@@ -1,4 +1,3 @@
-import { earlyScript } from "./early/link.ts";
 import { isPlaylist } from "./media-urls.ts";
 
 /** URLs of what the document's players have started to load. */
@@ -6,7 +5,6 @@ export function startedMedia(): string[] {
   const { NETWORK_LOADING } = HTMLMediaElement;
   const sources = [...document.querySelectorAll<HTMLMediaElement>("video, audio")]
     .filter(({ networkState, readyState }) => networkState === NETWORK_LOADING || readyState > 0)
-    .filter((player) => !earlyScript()?.holds?.(player))
     .map(({ currentSrc }) => currentSrc)
     .filter((url) => url !== ""); // A camera's stream has no URL.
   // Those of players in shadow roots, or outside the document.

@@ -16,7 +16,7 @@ import { startTestOrigin, type TestOriginOptions } from "#test/support/test-orig
 import { Pace } from "#test/support/test-origin-pace.ts";
 import { program } from "../../../../scripts/setup/programs.mjs";
 import { HELD, isProbe } from "./held-requests.ts";
-import { nearOrigin, serviceWorkerWithoutLimits, withoutTimeLimits } from "./time-limits.ts";
+import { serviceWorkerWithoutLimits, withoutTimeLimits } from "./time-limits.ts";
 
 export const HEAD = '<!doctype html><meta charset="utf-8"><title>site</title><link rel="icon" href="data:,">';
 
@@ -99,9 +99,7 @@ export async function openPreparedSite(
   const visit = async (path: string, context?: BrowserContext): Promise<Page> => {
     const own = context ?? (await (browser ?? chromium.browser).createBrowserContext());
     if (!context) contexts.add(own);
-    const { page, consoleLines } = await watchedPage(own, (opened) =>
-      withoutTimeLimits(opened).then(() => nearOrigin(opened)),
-    );
+    const { page, consoleLines } = await watchedPage(own, withoutTimeLimits);
     consoles.set(page, consoleLines);
     await page.goto(pageUrl + path, { waitUntil: "domcontentloaded" });
     return page;
@@ -172,14 +170,17 @@ const H264 = [...NOISE, "-c:v", "libx264", "-preset", "ultrafast", ...RATE];
 const RECIPES = {
   "front.mp4": [...H264, "-movflags", "+faststart"],
   "back.mp4": H264,
+  "heavy.mp4": [...H264.map((flag) => flag.replace("2400k", "4800k")), "-movflags", "+faststart"],
   "film.webm": [...NOISE, "-c:v", "libvpx", "-deadline", "realtime", "-cpu-used", "16", ...RATE],
   "sound.wav": ["-f", "lavfi", "-i", "anoisesrc=d=18:r=48000", "-ac", "2", "-c:a", "pcm_s24le"],
 };
 
+export type MediaName = keyof typeof RECIPES;
+
 const encoded = new Map<string, Uint8Array>();
 
-/** About 5.4 MB for 18 s. `front.mp4` has its index at the start, and `back.mp4` at the end. */
-export function mediaOf(t: TestContext, name: keyof typeof RECIPES): Uint8Array {
+/** About 5.4 MB for 18 s, and `heavy.mp4` twice that. `front.mp4` has its index at the start, and `back.mp4` at the end. */
+export function mediaOf(t: TestContext, name: MediaName): Uint8Array {
   const known = encoded.get(name);
   if (known) return known;
   const file = join(plant(t), name);

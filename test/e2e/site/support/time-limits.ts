@@ -22,11 +22,6 @@ export async function waitingForHashes(page: Page): Promise<void> {
   await page.evaluateOnNewDocument(extending("ms > 250 && ms <= 500"));
 }
 
-/** Autoplay waits for the Service Worker only near the origin, and a starved browser measures a long round trip. */
-export async function nearOrigin(page: Page): Promise<void> {
-  await page.evaluateOnNewDocument("performance.getEntries = () => []");
-}
-
 /** Undoes `withoutTimeLimits`, for a test of what happens when a limit has passed. */
 export async function withTimeLimits(page: Page): Promise<void> {
   await page.evaluateOnNewDocument("globalThis.hasTimeLimits = true");

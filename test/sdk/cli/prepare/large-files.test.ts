@@ -29,7 +29,9 @@ async function prepared(t: TestContext, files: Record<string, string | number>, 
   const pages = read();
   assert.match((await prepare()).stdout, /is up to date/);
   await runCli(["prepare", folder, "--remove"]);
-  assert.deepEqual(read(), Object.fromEntries(names.map((name) => [name, files[name]])));
+  // A page with a marked element needs its tags.
+  const restored = (name: string) => (`${files[name]}`.includes("data-rivulet=") ? pages[name] : files[name]);
+  assert.deepEqual(read(), Object.fromEntries(names.map((name) => [name, restored(name)])));
   const tagOf = (name = "index.html") => EARLY.exec(pages[name] ?? "")?.[0];
   const filesOf = (name?: string) => /data-files="([^"]*)"/.exec(tagOf(name) ?? "")?.[1];
   return { stdout, stderr, pages, tagOf, filesOf };
@@ -113,15 +115,16 @@ test("of files with one name, a page gets that in its own folder", async (t) => 
   assert.deepEqual(["a/index.html", "b/index.html"].map(filesOf), ["/a/game.data", "/b/game.data"]);
 });
 
-const FILM = { "index.html": page("", '<video><source src="my film.mp4"></video>'), "my film.mp4": LARGE };
+const PLAYER = '<video><source data-rivulet="my film.mp4"></video>';
+const FILM = { "index.html": page("", PLAYER), "my film.mp4": LARGE };
 
-test("a page with a large video may register the Service Worker early, and its element stays as it is", async (t) => {
+test("a page with a marked player may register the Service Worker early, and its element stays as it is", async (t) => {
   const { pages, tagOf } = await prepared(t, FILM, "--set", "min-bytes-per-second=500000");
   assert.match(
     tagOf() ?? "",
     /data-files="\/my%20film.mp4" data-worker="\/rivulet-sw.js" data-patience-ms="2500"/,
   );
-  assert.ok(pages["index.html"]?.includes('<video><source src="my film.mp4"></video>'));
+  assert.ok(pages["index.html"]?.includes(PLAYER));
 });
 
 for (const setting of casesOf([

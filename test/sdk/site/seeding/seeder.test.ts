@@ -23,8 +23,8 @@ function response(timing: Partial<Timing> = {}): Load {
 }
 const MEDIA = response({ initiatorType: "audio", responseStatus: 206 });
 
-function player(spans: readonly (readonly [number, number])[]): Load {
-  return { kind: "player", url: FILE, spans, isPaused: true, isSeekable: true };
+function player(spans: readonly (readonly [number, number])[], isReadable = false): Load {
+  return { kind: "player", url: FILE, spans, isPaused: true, isSeekable: true, isReadable };
 }
 
 /** `cached`: what the HTTP cache has. All files have `SIZE` bytes. */
@@ -64,6 +64,11 @@ function stage(
       isSilent,
       hasRanges,
       found: (...report) => void found.push(report),
+      async *readPlayed(url, range) {
+        reads.push({ url, range });
+        if (cached[url])
+          yield { type: "bytes", offset: range.start, bytes: new Uint8Array(range.end - range.start) };
+      },
       async *read(query) {
         reads.push(query);
         const head = cached[query.url];
@@ -265,12 +270,42 @@ test("a player's open response counts by its buffer, and not again when it ends"
 });
 
 for (const hasRanges of [true, false])
-  test(`a player's file is ${hasRanges ? "not looked up in a cache that keeps ranges" : "imported from a cache that keeps it whole"}`, async (t) => {
+  test(`a player's complete response is imported from a cache that keeps ${hasRanges ? "ranges" : "it whole"}`, async (t) => {
     const { report, wait, reads, stored } = stage(t, undefined, { hasRanges });
-    await report(player([[0, 1]]), MEDIA);
+    await report(MEDIA);
     await wait(30);
-    assert.deepEqual([reads.length, stored()], hasRanges ? [0, 0] : [1, SIZE]);
+    assert.deepEqual([reads.map((read) => "range" in read), stored()], [[hasRanges], SIZE]);
   });
+
+test("what a player has loaded is imported once its response has ended, and only once", async (t) => {
+  const { report, reads, stored, found } = stage(t);
+  await report(player([[0, 0.2]]));
+  assert.equal(reads.length, 0);
+  await report(player([[0, 0.4]], true), player([[0, 0.4]], true));
+  await report(player([[0, 1]], true));
+  assert.deepEqual(
+    reads.map(({ range }) => range),
+    [
+      { start: 0, end: 400_000 },
+      { start: 400_000, end: SIZE },
+    ],
+  );
+  assert.deepEqual([stored(), found], [SIZE, [[FILE, true]]]);
+});
+
+test("after one miss, no more of a player's file is read", async (t) => {
+  const { report, reads } = stage(t, {});
+  await report(player([[0, 0.4]], true));
+  await report(player([[0, 1]], true));
+  assert.equal(reads.length, 1);
+});
+
+test("a player that the Service Worker serves is neither counted nor read from the HTTP cache", async (t) => {
+  const { report, wait, reads, counted } = stage(t);
+  await report(player([[0, 1]], true), { kind: "served", url: FILE });
+  await wait(2);
+  assert.deepEqual([reads, counted.wire], [[], 0]);
+});
 
 test("after it is closed nothing is read or counted", async (t) => {
   const { seeder, report, wait, reads, counted } = stage(t);

@@ -24,7 +24,7 @@ function stage(t: TestContext, headers: Record<string, string> = {}) {
     lead,
     sources: new BodySources(
       { ...parts, loads: { meter: () => () => undefined } },
-      new LeaderSource(parts, undefined),
+      new LeaderSource(parts),
       validation,
     ),
   };

@@ -22,12 +22,13 @@ test("an element's same-origin request may be served", () => {
     assert.ok(fileRequestOf(request({ cache }), ORIGIN), cache);
 });
 
-test("of another origin, only a whole file with CORS and a player's file may be served", () => {
+test("of another origin, only a whole file or a player's range may be served, and only with CORS", () => {
   const url = "https://cdn.example/a.bin";
   const cors = { url, mode: "cors", credentials: "same-origin" } as const;
   const range = { range: "bytes=5-" };
   assert.deepEqual(fileRequestOf(request(cors), ORIGIN), { url, range: null });
-  assert.ok(fileRequestOf(request({ url, destination: "video" }, range), ORIGIN));
+  assert.ok(fileRequestOf(request({ ...cors, destination: "video" }, range), ORIGIN));
+  assert.equal(fileRequestOf(request({ url, destination: "video" }, range), ORIGIN), undefined);
   assert.equal(fileRequestOf(request(cors, range), ORIGIN), undefined);
   assert.equal(fileRequestOf(request({ url, destination: "image" }), ORIGIN), undefined);
   assert.equal(fileRequestOf(request({ url, mode: "cors", destination: "video" }), ORIGIN), undefined);

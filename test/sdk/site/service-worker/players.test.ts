@@ -69,15 +69,9 @@ test("what a page says that it has begun remains the network's, from its first b
 
 test("what the network was seen to begin is its own", async () => {
   const { players } = await playersOf("page");
-  players.startedByNetwork("page", FIRST);
+  assert.equal(players.isHandled("page", FIRST, MP4), true);
+  players.leaveToNetwork("page", VIDEO);
   assert.equal(players.isHandled("page", JUMP, MP4), false);
-  const other = VIDEO.replace("video", "other");
-  players.startedByNetwork("page", { ...JUMP, url: other });
-  assert.equal(
-    players.isHandled("page", { ...JUMP, url: other }, MP4),
-    true,
-    "an error in the middle begins nothing",
-  );
 });
 
 test("what is known of pages that are gone is forgotten", async (t) => {

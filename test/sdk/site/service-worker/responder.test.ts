@@ -238,22 +238,6 @@ test("a file whose ETag was verified, or that is immutable, comes from peers aft
   assert.deepEqual(ranges(), [null, '"of the origin"', ONE_BYTE]);
 });
 
-test("the request after a seek has a playback deadline, and no other has", async (t) => {
-  const { lead, ask } = stage(t);
-  const dueInMs: (number | undefined)[] = [];
-  lead("a", (url, init) => {
-    dueInMs.push(init.playback?.dueInMs);
-    return engine(VIDEO_BYTES, listed)(url, init);
-  });
-  for (const [range, isPlayer] of [
-    ["bytes=100-", true],
-    ["bytes=0-", true],
-    ["bytes=100-", false],
-  ] as const)
-    await (await ask({ range, isPlayer })).response.arrayBuffer();
-  assert.deepEqual(dueInMs, [600, undefined, undefined]);
-});
-
 test("without a leader the page gets the network's response immediately, and the next leader its verified pieces", async (t) => {
   const { lead, network, ask } = stage(t);
   const { response } = await ask();
@@ -286,27 +270,11 @@ test("peers that connect before the network responds take over the request", asy
   assert.deepEqual(page.asked, [[VIDEO, `bytes=100-${LAST}`]]);
 });
 
-test("a player's request is aborted too when other viewers turn up, and has its range", async (t) => {
-  const { lead, network, ask, ranges } = stage(t);
-  network.delay = new Promise(() => undefined);
-  const asking = ask({ range: "bytes=0-", isPlayer: true });
-  await waitFor(() => network.requests.length === 1);
-  network.delay = Promise.resolve();
-  lead("a", engine(VIDEO_BYTES, listed));
-  assert.deepEqual(await bytesIn((await asking).response), VIDEO_BYTES);
-  assert.equal(network.requests[0]?.signal?.aborted, true);
-  assert.deepEqual(ranges(), ["bytes=0-", ONE_BYTE]);
-});
-
-test("a player's own request follows a redirect to another site", async (t) => {
-  const { network, ask } = stage(t);
-  network.answer = async () => {
-    if (network.requests.length === 1)
-      return Object.defineProperty(new Response(), "type", { value: "opaqueredirect" });
-    return new Response("elsewhere");
-  };
-  const { response, isSynthetic } = await ask({ range: "bytes=0-", isPlayer: true });
-  assert.deepEqual([await response.text(), isSynthetic], ["elsewhere", false]);
+test("a player's request goes to the origin as it was made if peers have only a part of its small file", async (t) => {
+  const { lead, ask, ranges } = stage(t);
+  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "some" });
+  assert.deepEqual(await bytesIn((await ask({ range: "bytes=0-", isPlayer: true })).response), VIDEO_BYTES);
+  assert.deepEqual([ranges(), page.asked], [["bytes=0-"], []]);
 });
 
 test("a leader that was too busy for the request takes over from the network once it replies again", async (t) => {
@@ -325,15 +293,14 @@ test("a leader that was too busy for the request takes over from the network onc
   assert.deepEqual(page.asked, [[VIDEO, `bytes=${3 * PIECE_BYTES}-${LAST}`]]);
 });
 
-test("a busy leader gets more time for its own page's files than for another page's or for a seek", async (t) => {
+test("a busy leader gets more time for its own page's files than for another page's", async (t) => {
   const { lead, leaders, ask } = stage(t);
   lead("a", engine(VIDEO_BYTES, listed));
   const asked = t.mock.method(leaders.get(MANIFEST)?.remote ?? assert.fail(), "fetch");
-  for (const asking of [{ pageId: "a" }, {}, { pageId: "a", range: "bytes=100-", isPlayer: true }])
-    await (await ask(asking)).response.arrayBuffer();
+  for (const asking of [{ pageId: "a" }, {}]) await (await ask(asking)).response.arrayBuffer();
   assert.deepEqual(
     asked.mock.calls.map((call) => call.arguments[1]),
-    [2500, 1000, 1000],
+    [2500, 1000],
   );
 });
 

@@ -36,28 +36,23 @@ function stage(t: TestContext, { sizeBytes = SIZE, status = 206, type = "cors", 
   return { sent, heads, validation: new Validation(new Request(URL_ON_CDN), listed, heads) };
 }
 
-for (const [expected, cdn] of [
-  [undefined, {}],
-  ["differs", { sizeBytes: SIZE + 1 }],
-  ["differs", { sizeBytes: SIZE - 1 }],
-  ["unreadable", { type: "error" }],
-  ["redirected", { type: "opaqueredirect" }],
-  ["cookies", { status: 403 }],
-  ["cookies", { headers: { "cache-control": "private" } }],
-  ["unlisted", { status: 503 }],
+for (const [isListed, sizeBytes] of [
+  [true, SIZE],
+  [false, SIZE + 1],
+  [false, SIZE - 1],
 ] as const)
-  test(`one probe without a preflight finds ${expected ?? "the listed file"} at ${JSON.stringify(cdn)}`, async (t) => {
-    const { validation, sent } = stage(t, cdn);
-    assert.deepEqual([await validation.admit(), sent], [expected, [["range"]]]);
+  test(`one probe without a preflight finds ${isListed ? "the listed" : "another"} file in one of ${sizeBytes} bytes`, async (t) => {
+    const { validation, sent } = stage(t, { sizeBytes });
+    // Another file is then requested as the page did.
+    t.mock.method(validation, "fetchOwn", async () => new Response());
+    const outcome = await validation.probe();
+    assert.deepEqual([outcome instanceof Headers, sent], [isListed, [["range"]]]);
   });
 
-test("an exposed ETag is not sent back, and a player's first range needs no second probe", async (t) => {
+test("an exposed ETag is not sent back", async (t) => {
   const { validation, heads, sent } = stage(t, { headers: { etag: '"a"', "cache-control": "no-cache" } });
-  await validation.admit();
-  const revalidate = () => validation.revalidate(heads.get(listed) ?? assert.fail(), false);
-  await revalidate();
-  assert.equal(sent.length, 1);
-  assert.ok((await revalidate()) instanceof Headers);
+  await validation.probe();
+  assert.ok((await validation.revalidate(heads.get(listed) ?? assert.fail(), false)) instanceof Headers);
   assert.deepEqual(sent, [["range"], ["range"]]);
 });
 
@@ -66,9 +61,9 @@ for (const [control, probes] of [
   ["max-age=600, immutable", 1],
 ] as const)
   test(`without a visible Age, two visits send ${probes} probes for a file with ${control}`, async (t) => {
-    const { validation, sent } = stage(t, { headers: { "cache-control": control } });
-    await validation.admit();
-    await validation.admit();
+    const { validation, heads, sent } = stage(t, { headers: { "cache-control": control } });
+    await validation.probe();
+    await validation.revalidate(heads.get(listed) ?? assert.fail(), false);
     assert.equal(sent.length, probes);
   });
 
@@ -80,7 +75,7 @@ test("the store's file counts for a mirror, without what the page's own host has
   assert.deepEqual([isListed, isCached, isConfirmed, headers], [true, false, false, []]);
 });
 
-test("where Range needs a preflight, a file is validated by HEAD, and a player keeps its own requests", async (t) => {
+test("where Range needs a preflight, a file is validated by HEAD", async (t) => {
   playBrowser(t, CHROMIUM_87);
   const { validation, sent } = stage(t);
   const answer = new Response(null, { headers: { "content-length": `${SIZE}` } });
@@ -90,7 +85,6 @@ test("where Range needs a preflight, a file is validated by HEAD, and a player k
     sent.push([...new Headers(headers).keys()]);
     return answer;
   });
-  assert.equal(await validation.admit(), "unlisted");
   assert.ok((await validation.probe()) instanceof Headers);
   validation.early();
   await validation.fetch({ range: "bytes=5-" });

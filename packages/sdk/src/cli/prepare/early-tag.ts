@@ -32,18 +32,19 @@ export function addEarlyTag(
   );
   // The script registers the Service Worker by itself, and that writes to the disk.
   const mayRegister = !consent && tag.get("data-store") !== "memory" && hasRivuletName({ scriptURL: worker });
-  const holdsPlayers = loads.hasMedia && mayRegister;
-  if (!holdsPlayers && loads.scripts.length === 0) return false;
+  if (!(loads.marked.length > 0 && mayRegister) && loads.scripts.length === 0) return false;
 
   const attributes = new Map([
     ["src", urls.urlOf("rivulet-early.js")],
     ["data-files", loads.paths.map((path) => urls.urlOf(path)).join(" ")],
   ]);
-  if (holdsPlayers) attributes.set("data-worker", worker);
+  // A script may add a marked player too.
+  if (loads.hasMedia && mayRegister) attributes.set("data-worker", worker);
   if (patienceMs && !consent) attributes.set("data-patience-ms", String(patienceMs));
   for (const [name, value] of tag) if (SHARED.includes(name)) attributes.set(name, value);
-  const isBlocking = holdsPlayers || !loads.scripts.every(isDeferred);
-  if (!isBlocking) attributes.set("defer", "");
+  const isBlocking = !loads.scripts.every(isDeferred);
+  // A marked player has no source until `rivulet.js` runs, which need not wait for the document's end.
+  if (!isBlocking) attributes.set(loads.scripts.length === 0 ? "async" : "defer", "");
   const html = `<script${formatAttributes(attributes)}></script>`;
   if (isBlocking) head.insertBeforeScripts(html);
   else head.insertBeforeDeferred(html);

@@ -36,9 +36,7 @@ export interface PageLoads {
   readonly paths: readonly string[];
   readonly files: readonly ListedFile[];
   readonly hasMedia: boolean;
-  /** A player, or a `<source>` of one, names one of them by `data-rivulet`. */
-  readonly hasMarkedPlayer: boolean;
-  /** Those files. */
+  /** Those that a player, or a `<source>` of one, names by `data-rivulet`. */
   readonly marked: readonly ListedFile[];
   /** The large files that a first page requests too early for peers, each with its player or preload. */
   readonly missed: readonly { readonly file: ListedFile; readonly element: Element }[];
@@ -80,7 +78,6 @@ export class LargeFiles {
         paths: [],
         files: [],
         hasMedia: false,
-        hasMarkedPlayer: false,
         marked: [],
         missed: [],
         scripts: [],
@@ -118,7 +115,6 @@ export class LargeFiles {
       paths: withFolders(files).slice(0, MAX_NAMED),
       files,
       hasMedia: files.some(isMedia),
-      hasMarkedPlayer: marked.length > 0,
       marked,
       missed: earlyElements(page).flatMap((element) =>
         fileIn(element, isOfPlayer(element) ? "src" : "href").map((file) => ({ file, element })),

@@ -16,6 +16,9 @@ export interface OutlinedFile {
   readonly root: string;
   /** The manifest's Last-Modified, ms since 1970. */
   readonly publishedAt: number | undefined;
+  /** Only with `keepsHashes`. The piece hashes are in base64url. */
+  readonly pieceBytes?: number;
+  readonly pieces?: string | undefined;
 }
 
 /** What a manifest lists, for code without an engine. It is not validated, so no byte may be trusted by it. */
@@ -34,6 +37,8 @@ interface OutlineParts {
   readonly load: (url: string) => Promise<Response>;
   /** As the option `mirrors`. */
   readonly mirrors?: readonly string[] | undefined;
+  /** The piece hashes are most of a manifest, so by default they are dropped. */
+  readonly keepsHashes?: boolean;
 }
 
 interface ResourceJson {
@@ -41,6 +46,8 @@ interface ResourceJson {
   readonly size: number;
   readonly type?: string;
   readonly root: string;
+  readonly pieceLength: number;
+  readonly pieces: string | undefined;
 }
 
 interface ManifestJson {
@@ -55,7 +62,7 @@ export function loadOutline(url: string, parts: OutlineParts): Promise<Outline |
   return readOutline(url, parts).catch(() => undefined);
 }
 
-async function readOutline(url: string, { load, mirrors = [] }: OutlineParts): Promise<Outline> {
+async function readOutline(url: string, { load, mirrors = [], keepsHashes }: OutlineParts): Promise<Outline> {
   const response = await load(url);
   const bytes = new Uint8Array(await response.arrayBuffer());
   const { base = ".", live, parts = [], resources } = parse(bytes);
@@ -69,6 +76,8 @@ async function readOutline(url: string, { load, mirrors = [] }: OutlineParts): P
   ].sort((a, b) => b.length - a.length);
   const content = await manifestSwarmId(bytes, live, sha256);
   const publishedAt = Date.parse(response.headers.get("last-modified") ?? "") || undefined;
+  const byPath = (all: readonly ResourceJson[]) =>
+    new Map(all.map((one) => [one.path, keepsHashes ? one : { ...one, pieces: undefined }]));
   const files = byPath(resources);
   const filesOfParts: Record<ContentId, Promise<typeof files>> = {};
 
@@ -99,6 +108,7 @@ async function readOutline(url: string, { load, mirrors = [] }: OutlineParts): P
         mediaType: resource.type,
         root: toHex(root),
         publishedAt,
+        ...(keepsHashes && { pieceBytes: resource.pieceLength, pieces: resource.pieces }),
       }
     );
   };
@@ -114,9 +124,4 @@ async function readOutline(url: string, { load, mirrors = [] }: OutlineParts): P
 /** @throws for a manifest that is too large, as for one that is no JSON. */
 function parse(bytes: Uint8Array): ManifestJson {
   return JSON.parse(bytes.length > MAX_MANIFEST_BYTES ? "" : new TextDecoder().decode(bytes));
-}
-
-/** Without the piece hashes, which are most of a manifest. */
-function byPath(resources: readonly ResourceJson[]): ReadonlyMap<string, ResourceJson> {
-  return new Map(resources.map((resource) => [resource.path, { ...resource, pieces: undefined }]));
 }

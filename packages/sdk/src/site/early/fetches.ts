@@ -105,7 +105,7 @@ async function download(
   if (parts.patience) await abortable(parts.patience, signal);
   const abort = new AbortController();
   signal.addEventListener("abort", () => abortWith(abort, abortReason(signal)));
-  const known = parts.files.announce(url, { isPlayed: false }).catch(() => undefined);
+  const known = parts.files.announce(url).catch(() => undefined);
   const head = await send(abort.signal);
   const { status, headers, redirected } = head;
   const isSmall = Number(headers.get("content-length") ?? MIN_BYTES) < MIN_BYTES;

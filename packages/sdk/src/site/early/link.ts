@@ -23,8 +23,15 @@ export interface EarlyScript {
   lead(leading: Leading): void;
   /** Its tag's `data-files`. */
   readonly files?: string | undefined;
-  /** True for a player that looks as if it were loading, and has sent no request. */
-  holds?(player: HTMLMediaElement): boolean;
+  /**
+   * For a player with `data-rivulet`, which gets its source once this settles. Undefined for a file that the tag does not name.
+   * `hasPeers` waits for the signaling server.
+   */
+  awaitPlayer?(
+    player: HTMLMediaElement,
+    url: string,
+    hasPeers: () => Promise<boolean>,
+  ): Promise<void> | undefined;
 }
 
 export function earlyScript(): EarlyScript | undefined {

@@ -1,6 +1,7 @@
 import { elementTimeoutMs, fixedWaitMs } from "../../client/deadlines.ts";
 import type { ElementServer, Serving } from "../../page/element-server.ts";
 import type { TagVisit } from "../../page/tag-visit.ts";
+import { earlyScript } from "../early/link.ts";
 import { isPlaylist } from "../media-urls.ts";
 import { partsOf } from "./element-watcher.ts";
 
@@ -24,7 +25,10 @@ export function earlyElements(visit?: TagVisit): ElementServer {
       const video = element.closest("video");
       if (video)
         visit?.quality.measure(video, { autoplay: () => (video.currentSrc ? undefined : video.autoplay) });
-      if (!visit || visit.elements || (visit.waiting && element.matches("img:not([loading=lazy]),link")))
+      const starting =
+        visit && !visit.elements ? awaitPlayer(element, () => visit.hasPeers(timeoutAt)) : undefined;
+      if (starting) void starting.then(() => isOver || leaveToBrowser(element, baseURI));
+      else if (!visit || visit.elements || (visit.waiting && element.matches("img:not([loading=lazy]),link")))
         serve();
       else Promise.all([visit.settled(timeoutAt), visit.ipfs?.catch(() => undefined)]).then(serve, serve);
       return {
@@ -47,13 +51,20 @@ export function earlyElements(visit?: TagVisit): ElementServer {
   };
 }
 
+/** A player with a large file waits only for the Service Worker, which starts in a fraction of the engine's time. */
+function awaitPlayer(element: HTMLElement, hasPeers: () => Promise<boolean>): Promise<void> | undefined {
+  const player = element.closest<HTMLMediaElement>("video, audio");
+  const url = element.dataset.rivulet;
+  return player && url ? earlyScript()?.awaitPlayer?.(player, url, hasPeers) : undefined;
+}
+
 /** `base`: what its URL was relative to when the element was found. */
 function leaveToBrowser(element: HTMLElement, base: string): void {
   const { dataset, localName, parentElement, baseURI } = element;
   dataset.rivuletState = "origin";
   for (const part of partsOf(element))
     if (part.dataset.rivuletSrcset) part.setAttribute("srcset", part.dataset.rivuletSrcset);
-  // `rivulet-early.js` may have set it. A player that is given the same source again restarts.
+  // A player that is given the same source again restarts.
   if (!dataset.rivulet || element.getAttribute("src") === dataset.rivulet) return;
   const url = base === baseURI ? dataset.rivulet : new URL(dataset.rivulet, base).href;
   const player = parentElement as Partial<HTMLMediaElement> | null;

@@ -6,7 +6,7 @@ import { warnInConsole } from "../../platform/console.ts";
 import { preflightsRanges } from "../../platform/origin/range-preflight.ts";
 import { within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
-import { isPlaylist, isWholeMedia, needsCrossOriginAttribute } from "../media-urls.ts";
+import { isPlaylist, isWholeMedia } from "../media-urls.ts";
 
 /** What elements with `data-rivulet` need of Rivulet. */
 export interface AssetSource {
@@ -27,6 +27,8 @@ export interface AssetSource {
   servesAtOnce?(): boolean;
   /** Tells the Service Worker that these URLs have `data-rivulet`. Settles when it has confirmed. */
   mark?(urls: readonly string[]): Promise<void>;
+  /** As `mark`, for a `<video>` or `<audio>`. */
+  markPlayer?(player: HTMLMediaElement, url: string): Promise<void>;
   /** Rivulet's Service Worker, while it controls this page. */
   serviceWorker?(): ServiceWorker | null | undefined;
   /** The size limit of the store. */
@@ -110,14 +112,15 @@ export class Files {
     const sizeBytes = this.#source.sizeOf(url);
     // The relative URLs of a playlist mean nothing in a Blob.
     if (sizeBytes === undefined || isPlaylist(url)) return "origin";
-    const isReached =
-      otherOrigin(url) === "" || (isWholeMedia(url, undefined) && !needsCrossOriginAttribute());
+    const isReached = otherOrigin(url) === "" || isWholeMedia(url, undefined);
     if (this.#isControlled && isReached) return "service-worker";
     return this.#isEngineReady && sizeBytes <= MAX_BLOB_BYTES ? "engine" : "origin";
   }
 
   /** Elements that are found together are reported in one message. */
-  async mark(urls: readonly string[]): Promise<void> {
+  async mark(urls: readonly string[], element?: Element): Promise<void> {
+    const player = element?.closest<HTMLMediaElement>("video, audio");
+    if (player && urls[0]) await this.#source.markPlayer?.(player, urls[0]);
     const marks = this.#marks;
     marks.push(...urls);
     this.#marking ??= Promise.resolve().then(() => {

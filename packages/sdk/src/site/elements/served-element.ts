@@ -52,7 +52,7 @@ export class ServedElement {
     const optedIn = candidates.filter(({ isOptedIn }) => isOptedIn);
     const urls = optedIn.map(({ url }) => url);
     if (this.#files.areServedAtOnce(urls)) {
-      await this.#files.mark(urls);
+      await this.#files.mark(urls, element);
       if (!this.#isOver) this.#leaveToBrowser("done");
       return;
     }
@@ -66,7 +66,11 @@ export class ServedElement {
     const lookingUp = this.#files.lookUp(urls);
     if (lookingUp) await lookingUp;
     const fromServiceWorker = optedIn.filter(({ url }) => this.#files.loaderOf(url) === "service-worker");
-    if (fromServiceWorker.length > 0) await this.#files.mark(fromServiceWorker.map(({ url }) => url));
+    if (fromServiceWorker.length > 0)
+      await this.#files.mark(
+        fromServiceWorker.map(({ url }) => url),
+        element,
+      );
     if (this.#isOver) return;
     // Where nothing is fetched here, the browser can choose by itself.
     if (candidates.length === 1 || optedIn.every(({ url }) => this.#files.loaderOf(url) !== "engine"))

@@ -13,8 +13,14 @@ import { fetchNetwork } from "../service-worker/network.ts";
 export interface CacheQuery {
   readonly url: string;
   readonly accept?: string | null | undefined;
-  /** Only pages of earlier releases set it. It is always a miss: a range cannot be read without risking a request. */
+  /** Only pages of earlier releases set it. It is always a miss. */
   readonly range?: { readonly start: number; readonly end: number } | undefined;
+}
+
+export interface CachedBytes {
+  readonly type: "bytes";
+  readonly offset: number;
+  readonly bytes: Uint8Array;
 }
 
 /** What reading a file yields, in this order. Nothing at all: it is not in the cache. */
@@ -29,7 +35,7 @@ export type CachedPart =
       /** It has a Content-Encoding. Service Workers up to 0.6.0 do not tell. */
       readonly isEncoded?: boolean;
     }
-  | { readonly type: "bytes"; readonly offset: number; readonly bytes: Uint8Array }
+  | CachedBytes
   /** A whole file was read; this is its size as the origin sent it. */
   | { readonly type: "end"; readonly encodedBytes: number };
 
@@ -50,7 +56,11 @@ export async function* readCache(query: CacheQuery, isPersonal = false): AsyncGe
 async function* readWhole({ url, accept }: CacheQuery, isPersonal: boolean): AsyncGenerator<CachedPart> {
   const read = new CacheRead(url);
   try {
-    const response = await read.fetch(accept ? { accept } : {});
+    const response = await read.fetch({
+      cache: "only-if-cached",
+      mode: "same-origin",
+      headers: accept ? { accept } : {},
+    });
     const { status, headers } = response;
     // Firefox returns a player's response as it was stored.
     if (status !== 200 && status !== 206) return;
@@ -86,7 +96,7 @@ function headOf(headers: Headers, isPersonal: boolean): CachedPart {
 }
 
 /** One request, marked so that it is neither served nor counted, and its Resource Timing. */
-class CacheRead {
+export class CacheRead {
   readonly #url: string;
   readonly #abort = new AbortController();
   readonly #timing: Promise<Timing>;
@@ -100,13 +110,8 @@ class CacheRead {
     });
   }
 
-  fetch(headers: Record<string, string>): Promise<Response> {
-    return fetchNetwork(this.#url, {
-      cache: "only-if-cached",
-      headers,
-      mode: "same-origin",
-      signal: this.#abort.signal,
-    });
+  fetch(init: RequestInit): Promise<Response> {
+    return fetchNetwork(this.#url, { ...init, signal: this.#abort.signal });
   }
 
   /** Once the body has been read. */

@@ -14,6 +14,10 @@ export class ListedLoad {
   readonly sizeBytes: number;
   /** The bytes that its players have buffered, roughly. */
   readonly buffered = new Spans();
+  /** Of those, the ones that were read from the HTTP cache. */
+  readonly imported = new Spans();
+  /** The Service Worker serves its players. */
+  isServed = false;
   accept: string | null | undefined;
   isPersonal = false;
   /** Nothing more can be learnt from the HTTP cache. */

@@ -1,14 +1,12 @@
-import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
 import { lastOf } from "../../base/compat.ts";
-import { isInstance } from "../../base/realms.ts";
 import { takeEarlierLoads } from "../../client/stats/earlier-loads.ts";
 import type { RequestLog, TappedRequest } from "../../page/request-log.ts";
 import type { Tab } from "../../page/tabs/messages.ts";
 import { type Load, loadOf, observeTimings, type Timing } from "../../platform/loads.ts";
 import { isMarked, marked } from "../../platform/origin/mark.ts";
 import { isPersonal } from "../../platform/origin/personal.ts";
-import { startedMedia } from "../started-media.ts";
+import { watchPlayers } from "./player-loads.ts";
 import { tapRequest } from "./request-tap.ts";
 
 /** How much is kept until an engine runs. Copies of ranges leave room for the reports of what must not be seeded. */
@@ -29,17 +27,15 @@ interface Role {
 /** By manifest, so that several instances in one page do not report a request twice. */
 const watchers = new Map<string, PageLoads>();
 
-/** `isControlled`: whether Rivulet's Service Worker gets this page's requests now. */
 export function reportPageLoads(
   { manifest, log }: { readonly manifest: string; readonly log: RequestLog },
   role: Role,
-  isControlled: () => boolean,
 ): void {
   const known = watchers.get(manifest);
   const loads = known ?? new PageLoads();
   watchers.set(manifest, loads);
   loads.roles.push(role);
-  if (!known) loads.watch(log, isControlled);
+  if (!known) loads.watch(log);
 }
 
 /** This page's requests with credentials so far. A new engine must know them before it searches the HTTP cache. */
@@ -56,7 +52,7 @@ class PageLoads {
   #queuedBytes = 0;
   #isWaiting = false;
 
-  watch(log: RequestLog, isControlled: () => boolean): void {
+  watch(log: RequestLog): void {
     const report = (load: Load) => this.report(load);
     const mayBeRevalidated = "mozInnerScreenX" in window;
     // WebKit's Resource Timing drops the fragment that marks the engine's requests, so those in flight are noted.
@@ -102,7 +98,7 @@ class PageLoads {
       const sent = before?.(request);
       return tap({ ...request, sent: sent ?? request.sent }) ?? sent;
     };
-    watchPlayers(report, isControlled);
+    watchPlayers(report);
   }
 
   report(load: Load): void {
@@ -134,35 +130,4 @@ class PageLoads {
     this.#queue = [];
     this.#queuedBytes = 0;
   }
-}
-
-/** Resource Timing has nothing of a player's response that is still open, nor in Chromium of one that it has aborted. */
-function watchPlayers(report: (load: Load) => void, isControlled: () => boolean): void {
-  /** Those that began without the Service Worker, which therefore never serves them. */
-  const urls = new Set<string>();
-  const look = (player: unknown) => {
-    if (!isInstance(player, HTMLMediaElement)) return;
-    const { currentSrc: url, duration, buffered, played, seekable, paused } = player;
-    if (!url.startsWith("http") || !Number.isFinite(duration) || duration === 0) return;
-    if (!isControlled()) urls.add(url);
-    if (!urls.has(url)) return;
-    const spans = [buffered, played].flatMap((times) =>
-      Array.from(
-        { length: times.length },
-        (_, i) => [times.start(i) / duration, times.end(i) / duration] as const,
-      ),
-    );
-    const isSeekable = seekable.length > 0 && seekable.end(0) > 0;
-    report({ kind: "player", url, spans, isPaused: paused, isSeekable });
-  };
-  for (const type of ["loadedmetadata", "progress", "suspend", "play", "pause"])
-    document.addEventListener(type, ({ target }) => look(target), true);
-  document.querySelectorAll("video, audio").forEach(look);
-  if (isControlled()) return;
-  const onControlled = () => {
-    for (const url of startedMedia()) urls.add(url);
-  };
-  attempt(() => navigator.serviceWorker)?.addEventListener("controllerchange", onControlled, {
-    once: true,
-  });
 }

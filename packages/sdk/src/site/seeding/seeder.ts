@@ -1,12 +1,13 @@
 import { KIB } from "../../base/bytes.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
+import type { ByteRange } from "../../client/responses/response.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
 import { decodedUrl, isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import type { Load, PlayerLoad, RequestLoad, ResponseLoad } from "../../platform/loads.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { keyOf } from "../../platform/urls.ts";
-import type { CachedPart, CacheQuery } from "./cache-reader.ts";
+import type { CachedBytes, CachedPart, CacheQuery } from "./cache-reader.ts";
 import { ListedLoad } from "./listed-load.ts";
 
 export interface SeederParts {
@@ -26,6 +27,8 @@ export interface HttpCache {
   /** It keeps players' responses as ranges, which `only-if-cached` does not find. */
   readonly hasRanges: boolean;
   read(query: CacheQuery): AsyncIterable<CachedPart>;
+  /** Such ranges. It ends early where the cache lacks them. */
+  readPlayed(url: string, range: ByteRange): AsyncIterable<CachedBytes>;
   /** Tells the Service Worker whether the HTTP cache has a file. */
   found(url: string, isCached: boolean): void;
 }
@@ -70,6 +73,9 @@ export class Seeder {
         return this.#onResponse(file, load);
       case "player":
         return this.#onPlayer(file, load);
+      case "served":
+        file.isServed = true;
+        return;
       case "range":
         if (!file.isPersonal) void this.#parts.engine.adopt(file.listedUrl, load.bytes, load.offset);
         return;
@@ -167,7 +173,11 @@ export class Seeder {
     const isWhole =
       decodedBytes === file.sizeBytes || (decodedBytes === 0 && status === 200 && cache.isSilent);
     if (!isWhole || (status !== 200 && status !== 206)) return;
-    if (status === 206 && cache.hasRanges) return;
+    // That of a player outside the document, such as `new Audio()`, is all that a page sees of it.
+    if (status === 206 && cache.hasRanges)
+      return destination === "media"
+        ? this.#onPlayer(file, { spans: [[0, 1]], isReadable: true })
+        : undefined;
     if (!isStored || (wireBytes > 0 && cache.isSilent))
       this.#enqueue(async () => {
         if ((await this.#lookUp(file, "response")) !== false || wireBytes === 0) return;
@@ -177,13 +187,35 @@ export class Seeder {
       });
   }
 
-  #onPlayer(file: ListedLoad, { spans }: PlayerLoad): void {
+  #onPlayer(file: ListedLoad, { spans, isReadable }: Pick<PlayerLoad, "spans" | "isReadable">): void {
     const { url, sizeBytes, buffered } = file;
     if (this.#parts.engine.has(file.listedUrl)) return;
     const byteAt = (fraction: number) => Math.round(Math.min(1, Math.max(0, fraction)) * sizeBytes);
     for (const [start, end] of spans) buffered.add(byteAt(start), byteAt(end));
     if (!this.#timers.has(`count ${url}`))
-      this.#after(`count ${url}`, ESTIMATE_AFTER_MS, () => file.loadedAtLeast(buffered.size));
+      this.#after(
+        `count ${url}`,
+        ESTIMATE_AFTER_MS,
+        () => file.isServed || file.loadedAtLeast(buffered.size),
+      );
+    if (isReadable && this.#parts.cache.hasRanges) this.#enqueue(() => this.#importPlayed(file));
+  }
+
+  async #importPlayed(file: ListedLoad): Promise<void> {
+    const { engine, cache } = this.#parts;
+    for (const [start, end] of file.buffered.all) {
+      if (file.isServed || file.isPersonal || file.isDone) return;
+      const range = { start: file.imported.all.find(([from]) => from === start)?.[1] ?? start, end };
+      if (range.start >= end) continue;
+      let position = range.start;
+      for await (const part of cache.readPlayed(file.url, range)) {
+        if (file.isServed || !(await this.#adopt(file, part))) break;
+        position = part.offset + part.bytes.byteLength;
+      }
+      file.imported.add(start, position);
+      file.isDone = position < end;
+    }
+    if (engine.has(file.listedUrl)) cache.found(file.name, true);
   }
 
   #isOwn({ url }: ListedLoad): boolean {
@@ -236,10 +268,7 @@ export class Seeder {
   }
 
   /** False when no more is to be read. */
-  async #adopt(
-    file: ListedLoad,
-    { bytes, offset }: Extract<CachedPart, { type: "bytes" }>,
-  ): Promise<boolean> {
+  async #adopt(file: ListedLoad, { bytes, offset }: CachedBytes): Promise<boolean> {
     if (this.#isClosed || bytes.byteLength > this.#leftBytes) return false;
     this.#leftBytes -= await this.#parts.engine.adopt(file.listedUrl, bytes, offset);
     return offset + bytes.byteLength <= file.sizeBytes;

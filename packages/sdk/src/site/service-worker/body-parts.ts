@@ -78,6 +78,16 @@ export async function storedPart(
   };
 }
 
+/** Whether the store has the piece with this byte. */
+export async function isStored(listed: ListedFile, at: number): Promise<boolean> {
+  return (await storedPart(listed, { start: at, end: at + 1 }, () => undefined)) !== undefined;
+}
+
+/** A store that has the first and the last piece most likely has all. */
+export async function seemsStored(listed: ListedFile, { start, end }: ByteRange): Promise<boolean> {
+  return (await isStored(listed, start)) && isStored(listed, end - 1);
+}
+
 /** How far ahead the store is searched for the end of a gap. */
 const GAP_BYTES = 4 * MIB;
 /** Fewer stored bytes in a row are not worth another request. */
@@ -121,7 +131,6 @@ export function networkPart(parts: {
   readonly adopt: (offset: number, bytes: Uint8Array) => void;
   /** Called with the size of each chunk of the response. */
   readonly onRead?: ((bytes: number) => void) | undefined;
-  readonly onFirstBytes?: ((bytes: Uint8Array) => void) | undefined;
   /** Called at the first byte of each piece, with the origin's rate: `Infinity` while that is unknown. */
   readonly canPeersContinue: (start: number, bytesPerSecond: number) => boolean;
 }): NetworkPart {
@@ -149,7 +158,6 @@ export function networkPart(parts: {
       isOver = !value;
       if (!value) return unread;
       parts.onRead?.(value.byteLength);
-      if (position === from) parts.onFirstBytes?.(value);
       unread = value;
     }
     const chunk = unread.subarray(0, Math.min(pieceBytes - (position % pieceBytes), sizeBytes - position));

@@ -6,7 +6,7 @@ import { compressionOf, probeCompression } from "../../platform/origin/compressi
 import type { Compression } from "../../platform/origin/port.ts";
 import { contentEncoding, isCompressed as mayBeCompressed } from "../../platform/origin/responses.ts";
 import type { Match } from "../response-match.ts";
-import { gapEnd, type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
+import { gapEnd, type NetworkPart, networkPart, seemsStored, storedPart } from "./body-parts.ts";
 import type { LeaderSource, LeaderSourceParts } from "./leader-source.ts";
 import { fetchNetwork } from "./network.ts";
 import type { NetworkLoads } from "./network-loads.ts";
@@ -39,8 +39,6 @@ export class BodySources {
   #hasOriginFailed = false;
   /** Whether the first network response is the listed file; undefined until that matters. */
   #isConfirmed: boolean | undefined;
-  /** Set when a network response is not dropped for peers. */
-  #onFirstBytes: ((bytes: Uint8Array) => void) | undefined;
   #compression: Promise<Compression | undefined> | undefined;
 
   constructor(parts: BodySourcesParts, leader: LeaderSource, validation: Validation) {
@@ -49,18 +47,8 @@ export class BodySources {
     this.#validation = validation;
   }
 
-  /** Whether the store has the range's first piece. */
-  isStored({ start }: ByteRange): Promise<boolean> {
-    return storedPart(this.#parts.listed, { start, end: start + 1 }, () => undefined).then(Boolean);
-  }
-
-  /** A store that has the first and the last piece most likely has all. */
-  async seemsStored(range: ByteRange): Promise<boolean> {
-    return (await this.isStored(range)) && this.isStored({ start: range.end - 1, end: range.end });
-  }
-
   async canDoWithoutOrigin(range: ByteRange): Promise<boolean> {
-    return (await this.seemsStored(range)) || this.#leader.hasAll(range);
+    return (await seemsStored(this.#parts.listed, range)) || this.#leader.hasAll(range);
   }
 
   async fromStoreOrLeader(range: ByteRange): Promise<BodyPart | undefined> {
@@ -68,11 +56,6 @@ export class BodySources {
     const onUsed = (used: ByteRange) =>
       leaders.used(listed.manifest, { url: listed.listedUrl, ...used, from: "store" });
     return (await storedPart(listed, range, onUsed)) ?? (await this.#leader.fetch(range));
-  }
-
-  /** The network's response is read to its end, whatever peers have. */
-  keepToNetwork(onFirstBytes: (bytes: Uint8Array) => void): void {
-    this.#onFirstBytes = onFirstBytes;
   }
 
   /** `match`: of the first network response; undefined for the rest of a body that has begun. */
@@ -83,7 +66,7 @@ export class BodySources {
         ? mayBeCompressed(response, listed.sizeBytes)
         : Boolean(contentEncoding(response.headers));
     // If peers left, the rest of a compressed response would cost more than all of it.
-    const isResumable = match !== "same-length" && !isCompressed && !this.#onFirstBytes;
+    const isResumable = match !== "same-length" && !isCompressed;
     this.#parts.onNetworkBody?.();
     this.#networkPart = networkPart({
       listed,
@@ -92,7 +75,6 @@ export class BodySources {
       range,
       strict: match === undefined,
       adopt: (offset, bytes) => leaders.adopt(listed.manifest, { url: listed.listedUrl, offset, bytes }),
-      onFirstBytes: match && this.#onFirstBytes,
       onRead: isCompressed ? undefined : loads.meter(listed.url, this.#createdAt),
       canPeersContinue: (start, bytesPerSecond) =>
         isResumable && this.#canPeersContinue(start, bytesPerSecond, match && response),

@@ -4,7 +4,7 @@ import { type BodyPart, bodyPartOf } from "../../client/bodies/resumable-body.ts
 import type { ByteRange } from "../../client/responses/response.ts";
 import { resultWithin, sleep, within } from "../../platform/timers.ts";
 import { canBeMatched } from "../response-match.ts";
-import { BodySources } from "./body-sources.ts";
+import { seemsStored } from "./body-parts.ts";
 import { isSavedByBrowsers } from "./download-headers.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { LeaderSource } from "./leader-source.ts";
@@ -55,9 +55,9 @@ export class DownloadResponse {
       return undefined;
     if (isBrief && listed.sizeBytes > MAX_BRIEF_BYTES) return undefined;
     const parts = { ...this.#parts, range: this.#range };
-    const leader = new LeaderSource(parts, undefined);
+    const leader = new LeaderSource(parts);
     await within(LEADER_WAIT_MS, leader.ready());
-    const isStored = await new BodySources(parts, leader, this.#validation).seemsStored(this.#range);
+    const isStored = await seemsStored(listed, this.#range);
     const availability = isStored ? "all" : await leader.availability(this.#range);
     const isPatient = listed.isOptedIn || leader.waitsForPeers;
     const isShared = availability === "all" || (availability === "some" && isPatient);

@@ -12,9 +12,9 @@ export interface FileRequest {
 export function fileRequestOf(request: Request, origin: string): FileRequest | undefined {
   const { method, mode, credentials, cache, redirect, destination, headers, url } = request;
   if (method !== "GET" || mode === "navigate" || !url.startsWith("http")) return undefined;
-  // Of another origin, a script can neither read an opaque response nor see a Content-Range. Players: cross-origin-players.ts.
-  const isReadable = url.startsWith(`${origin}/`) || (mode === "cors" && !headers.has("range"));
-  if (!isReadable && destination !== "video" && destination !== "audio") return undefined;
+  // Of another origin, a script can neither read an opaque response nor see a Content-Range. A player's range is open.
+  const isWhole = !headers.has("range") || destination === "video" || destination === "audio";
+  if (!url.startsWith(`${origin}/`) && !(mode === "cors" && isWhole)) return undefined;
   // The engine's own request.
   if (isMarked(url)) return undefined;
   // Requests of same-origin elements include credentials too, but not in mode `cors`: here the page asked for it.

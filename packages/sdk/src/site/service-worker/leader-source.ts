@@ -2,7 +2,6 @@ import { second } from "../../base/time.ts";
 import type { BodyPart } from "../../client/bodies/resumable-body.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
-import type { Playback } from "../../client/segments/playback.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
 import type { Leader, Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";
@@ -28,7 +27,6 @@ export interface LeaderSourceParts {
 /** The leader tab as the source for one request. It avoids a leader that has refused or failed that request. */
 export class LeaderSource {
   readonly #parts: LeaderSourceParts;
-  readonly #playback: Playback | undefined;
   /** The leader that is sending the body, and the last one that refused or failed. */
   #servedBy: Leader | undefined;
   #refusedBy: Leader | undefined;
@@ -38,9 +36,8 @@ export class LeaderSource {
   #checkedPeersAt = 0;
   #peersHaveRest = false;
 
-  constructor(parts: LeaderSourceParts, playback: Playback | undefined) {
+  constructor(parts: LeaderSourceParts) {
     this.#parts = parts;
-    this.#playback = playback;
   }
 
   get hasPeers(): boolean {
@@ -97,10 +94,9 @@ export class LeaderSource {
     const url = listed.storedBytes === undefined ? request.url : decodedUrl(request.url);
     const range = start === 0 && end === listed.sizeBytes ? null : `bytes=${start}-${end - 1}`;
     leaders.watchPages();
-    const playback = this.#playback;
     const isRest = range !== null && !request.headers.has("range");
     const response = await leader.remote.fetch(
-      { url, range, playback, ...(isRest && { isRest }), ...(mayWaitMs && { mayWaitMs }) },
+      { url, range, ...(isRest && { isRest }), ...(mayWaitMs && { mayWaitMs }) },
       this.#takenWithinMs(leader),
     );
     const etag = planResponse(listed, null)?.headers.get("etag");
@@ -140,6 +136,6 @@ export class LeaderSource {
   }
 
   #takenWithinMs({ pageId }: Leader): number {
-    return pageId === this.#parts.pageId && !this.#playback ? OWN_TAKEN_WITHIN_MS : TAKEN_WITHIN_MS;
+    return pageId === this.#parts.pageId ? OWN_TAKEN_WITHIN_MS : TAKEN_WITHIN_MS;
   }
 }

@@ -1,9 +1,13 @@
+import { fromBase64Url, fromHex } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
 import type { ListedFileEntry, ListedFiles } from "../../client/manifest/listed-files.ts";
+import { loadOutline } from "../../client/manifest/outline.ts";
 import { UrlMap } from "../../client/manifest/url-map.ts";
 import { isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import { deleteCatalogue, readCatalogues } from "../../platform/store/listed-files.ts";
 import { keyOf, parseUrl } from "../../platform/urls.ts";
+import type { Named } from "./messages.ts";
+import { fetchNetwork } from "./network.ts";
 import { isPublished, isServed } from "./published-manifests.ts";
 
 /** A file that a manifest lists. */
@@ -42,6 +46,8 @@ export class KnownManifests {
   /** Settles when the manifests that earlier runs of the Service Worker knew are read. */
   readonly loaded: Promise<void>;
   readonly #known = new Map<string, KnownManifest>();
+  /** Until a leader reports its manifest. */
+  readonly #lookedUp = new Map<string, ListedFile>();
   readonly #optedIn = new Set<string>();
   /** Manifests that `dropUnpublished` has found. Once is enough, as a Service Worker lives for minutes. */
   readonly #checked = new Set<string>();
@@ -69,7 +75,27 @@ export class KnownManifests {
       const decoded = isDecoded(url) && { storedBytes: byUrl.get(storedUrl(url))?.[1] };
       return { ...file, url: key, manifest, publishedAt, isOptedIn: this.#optedIn.has(key), ...decoded };
     }
-    return undefined;
+    return this.#lookedUp.get(key);
+  }
+
+  /** On a first visit, a player begins before an engine reports the manifest. The page has just loaded that. */
+  async lookUp(url: string, { manifest, mirrors }: Named): Promise<void> {
+    if (this.find(url)) return;
+    const load = (part: string) => fetchNetwork(part, { cache: "force-cache" });
+    const outline = await loadOutline(manifest, { load, mirrors, keepsHashes: true });
+    const file = await outline?.fileOf(url);
+    const hashes = fromBase64Url(file?.pieces ?? "");
+    // The outline ignores a query, and the site's rules for that are the engine's.
+    if (!outline || !file?.pieceBytes || !hashes?.length || url.includes("?")) return;
+    const isCurrent = () => isPublished({ url: manifest, content: outline.content });
+    const about = { url: keyOf(url), manifest, isCurrent, isOptedIn: true };
+    this.#lookedUp.set(about.url, {
+      ...file,
+      ...about,
+      pieceBytes: file.pieceBytes,
+      root: fromHex(file.root),
+      hashes,
+    });
   }
 
   /** Whether a URL is listed, or is in a folder whose files a part of a manifest may list. */
@@ -93,6 +119,8 @@ export class KnownManifests {
   update(manifest: string, files: ListedFiles): boolean {
     if (files.content === "") return false;
     this.#set(manifest, files);
+    // A part that is not loaded yet may list them.
+    if (!files.isSplit) this.#lookedUp.clear();
     return true;
   }
 
@@ -124,6 +152,7 @@ export class KnownManifests {
 
   async #drop(manifest: string): Promise<void> {
     this.#known.delete(manifest);
+    this.#lookedUp.clear();
     await deleteCatalogue(manifest).catch(() => undefined);
   }
 

@@ -4,7 +4,6 @@ import type { ByteRange } from "../../client/responses/response.ts";
 import type { WaitingMessage } from "../../page/presence/waiting-page.ts";
 import type { RemoteFetchReply, RemoteFetchRequest } from "../../page/tabs/messages.ts";
 import type { Load } from "../../platform/loads.ts";
-import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import type { CacheQuery } from "../seeding/cache-reader.ts";
 
 /*
@@ -57,7 +56,7 @@ export type ToServiceWorker =
   | { readonly rivulet: "here" }
   | { readonly rivulet: "guarded" }
   | WaitingMessage
-  | ({ readonly rivulet: "large"; readonly url: string } & Named & LargeFileUse)
+  | ({ readonly rivulet: "large"; readonly url: string } & Named & Partial<PlayerUse>)
   | {
       readonly rivulet: "claim";
       /** URLs of what the page's players have started to load. */
@@ -95,7 +94,8 @@ export type ToServiceWorker =
   | { readonly rivulet: "clients" }
   | { readonly rivulet: "awake" }
   | { readonly rivulet: "forget" }
-  | { readonly rivulet: "leave"; readonly manifest: string };
+  /** `hasPeers`: its engine had some to the end. Earlier releases do not send it. */
+  | { readonly rivulet: "leave"; readonly manifest: string; readonly hasPeers?: boolean };
 
 /** The URLs that a page's early tag has. */
 export interface Named {
@@ -103,18 +103,15 @@ export interface Named {
   readonly mirrors?: readonly string[] | undefined;
 }
 
-export interface LargeFileUse {
-  /** By a `<video>` or `<audio>`. */
-  readonly isPlayed: boolean;
-  /** The URL of the page, if that player waits for the reply. */
-  readonly heldBy?: string | undefined;
+/** A player with `data-rivulet` waits for the reply. Earlier releases send other fields, which are ignored. */
+export interface PlayerUse {
+  readonly isWaiting: true;
+  /** The signaling server has named another visitor. */
+  readonly hasPeers: boolean;
 }
 
-/**
- * `has-peers`: the file is listed, and its leader has peers. A waiting player with a file on another origin gets `readable`, or
- * why that is not.
- */
-export type LargeFileReply = "unlisted" | "listed" | "has-peers" | "readable" | Bypass;
+/** `has-peers`: the file is listed, and its leader has peers. A waiting player gets its file's size if it will be served. */
+export type LargeFileReply = "unlisted" | "listed" | "has-peers" | number;
 
 export interface DownloadLink {
   readonly url: string;

@@ -1,4 +1,5 @@
 import { withContentRange } from "../../client/bodies/hidden-range.ts";
+import type { ByteRange } from "../../client/responses/response.ts";
 
 let nativeFetch: typeof fetch | undefined;
 
@@ -13,6 +14,21 @@ export async function fetchFile(
 ): Promise<Response> {
   const headers = typeof input === "string" ? new Headers(init?.headers) : input.headers;
   return withContentRange(await fetchNetwork(input, init), headers.get("range"), sizeBytes);
+}
+
+/** Requests `range` of a file in place of a player's own range. `sizeBytes`: of the file. */
+export async function fetchForPlayer(
+  request: Request,
+  { start, end }: ByteRange,
+  sizeBytes: number,
+): Promise<Response> {
+  const { url, credentials, referrer, referrerPolicy } = request;
+  const headers = new Headers(request.headers);
+  headers.set("range", `bytes=${start}-${end - 1}`);
+  const init: RequestInit = { headers, credentials, referrer, referrerPolicy, redirect: "manual" };
+  const response = await fetchFile(sizeBytes, url, init);
+  // Only the element's own request may follow a redirect to another site.
+  return response.type === "opaqueredirect" ? fetchFile(sizeBytes, request) : response;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { PLAYERS } from "../../platform/store/indexeddb-records.ts";
-import { isCrossOrigin, keyOf } from "../../platform/urls.ts";
+import { keyOf } from "../../platform/urls.ts";
 import { isWholeMedia } from "../media-urls.ts";
 import type { FileRequest } from "./file-request.ts";
 import type { Pages } from "./leaders.ts";
@@ -9,7 +9,6 @@ import { PersistentMap } from "./persistent-map.ts";
 const STREAM = "stream";
 const SERVES = "serves";
 const GUARDED = "guarded";
-const SYNTHETIC = "synthetic";
 
 /**
  * Which `<video>` and `<audio>` elements the Service Worker serves. Chromium's players fail when a file's responses are
@@ -24,8 +23,7 @@ export class Players {
   /**
    * Whether the Service Worker serves a player, by page and URL. A key without a URL, always false, stands for a page that
    * was loaded before the Service Worker, whose players' first responses are unknown. The URL `STREAM` stands for a page
-   * that may play a stream, `SERVES` for one that serves its segments, and `GUARDED` for one with `authHeaders`. A URL is
-   * followed by `SYNTHETIC` once a player has had such a response for a file on another origin.
+   * that may play a stream, `SERVES` for one that serves its segments, and `GUARDED` for one with `authHeaders`.
    */
   readonly records: PersistentMap<boolean>;
 
@@ -76,19 +74,14 @@ export class Players {
     if (!this.isGuarded(page)) this.records.set(`${page} ${GUARDED}`, true);
   }
 
-  hadSynthetic(page: string, url: string): boolean {
-    return this.records.get(`${playerKey(page, url)} ${SYNTHETIC}`) === true;
+  /** False before the page's first request for this file. */
+  hasBegun(page: string, url: string): boolean {
+    return this.records.get(playerKey(page, url)) !== undefined;
   }
 
-  /** A request from the file's first byte is then no new player's: this one may loop, or seek back. */
-  startedSynthetic(page: string, url: string): void {
-    this.records.set(`${playerKey(page, url)} ${SYNTHETIC}`, true);
-  }
-
-  /** A player gets a network response. True when the player begins with it. */
-  startedByNetwork(page: string, { url, range }: FileRequest): boolean {
-    if (isFirstRequest(range)) this.records.set(playerKey(page, url), false);
-    return isFirstRequest(range);
+  /** The player begins with a network response. */
+  leaveToNetwork(page: string, url: string): void {
+    this.records.set(playerKey(page, url), false);
   }
 
   /**
@@ -106,8 +99,7 @@ export class Players {
     if (known !== undefined) return known;
     // Not recorded, as a live stream keeps adding URLs.
     if (this.mayStream(page) && !(file?.isOptedIn && isWholeMedia(url, file.mediaType))) return false;
-    // Firefox does not pass on all requests to another origin.
-    const isSeen = this.records.get(page) === undefined && !isCrossOrigin(url);
+    const isSeen = this.records.get(page) === undefined;
     const isHandled = file !== undefined && (isFirstRequest(range) || isSeen);
     this.records.set(player, isHandled);
     return isHandled;
@@ -119,7 +111,7 @@ export function isPlayer({ destination }: Request): boolean {
 }
 
 /** Players request a file from its first byte before they request other ranges. */
-export function isFirstRequest(range: string | null): boolean {
+function isFirstRequest(range: string | null): boolean {
   return range === null || range.startsWith("bytes=0-");
 }
 

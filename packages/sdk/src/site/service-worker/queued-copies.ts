@@ -1,15 +1,8 @@
-import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import { within } from "../../platform/timers.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { type Leaders, MAX_QUEUED_BYTES } from "./leaders.ts";
 import { wakePages } from "./wake.ts";
-
-/**
- * With this much of a player's file in memory, a page without peers starts its engine, which stores it. Only Chromium's HTTP
- * cache keeps ranges: in other browsers, the next visit downloads again what the store lacks.
- */
-const PLAYED_BYTES = ("userAgentData" in (globalThis.navigator ?? {}) ? 16 : 4) * MIB;
 
 /** A page's first request may come before `rivulet.js` listens. */
 const WAKE_ATTEMPTS = 10;
@@ -24,13 +17,6 @@ export class QueuedCopies {
   constructor(leaders: Leaders, keepAlive: Pick<KeepAlive, "begin">) {
     this.#leaders = leaders;
     this.#keepAlive = keepAlive;
-  }
-
-  /** A player has requested a part of one of this manifest's files. */
-  played(manifest: string): void {
-    if (this.#leaders.get(manifest)) return;
-    if (this.#leaders.queuedBytes >= PLAYED_BYTES) wakePages(manifest);
-    this.#stayAlive();
   }
 
   /** A response of this size has begun to arrive, with a large file of this manifest. */

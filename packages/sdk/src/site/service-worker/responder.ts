@@ -1,33 +1,26 @@
-import { KIB, MIB } from "../../base/bytes.ts";
+import { KIB } from "../../base/bytes.ts";
 import { isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../../client/bodies/resumable-body.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
-import type { Playback } from "../../client/segments/playback.ts";
 import { storedUrl } from "../../content/decoded-files.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
 import { resultWithin, within } from "../../platform/timers.ts";
 import { canBeMatched } from "../response-match.ts";
+import { isStored } from "./body-parts.ts";
 import { BodySources, type BodySourcesParts } from "./body-sources.ts";
 import { copiedBody } from "./copied-body.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { CHECK_PEERS_EVERY_MS, LeaderSource } from "./leader-source.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
-import { fetchForPlayer, type PlayerRanges } from "./player-ranges.ts";
 import { headersOf, mayBeStale, type OriginHeads, Validation } from "./validation.ts";
 
 /** An origin that takes longer for the probe is not waited for before peers are tried. */
 const SLOW_PROBE_MS = second;
-
-/** Viewers who want a file of this size at the same time gain more by sharing the download than its probe costs. */
-const MIN_SHARED_BYTES = 1 * MIB;
-
-/** After a seek a player stalls until it has about this much, so peers get little time for it. */
-const SEEK: Playback = { dueInMs: 0.6 * second, bytes: 256 * KIB };
 
 /** A smaller file arrives as soon as the origin could say whether it is the listed one. */
 const MIN_PROBED_BYTES = 16 * KIB;
@@ -44,8 +37,6 @@ export interface ResponderParts extends BodySourcesParts {
   readonly isPlayer: boolean;
   /** The browser can resume a download of its own, so a response is not made synthetic just to seed it. */
   readonly isDownload?: boolean;
-  /** Set for a player's range of a large file. */
-  readonly playerRanges?: PlayerRanges | undefined;
 }
 
 export interface PageResponse {
@@ -61,10 +52,7 @@ export interface PageResponse {
  */
 export class Responder {
   readonly #parts: ResponderParts;
-  /** What the response has: the requested range, or a player's next part of it. */
   readonly #range: ByteRange;
-  /** A player waits for this part, at startup or after a seek. */
-  readonly #isBeginning: boolean;
   readonly #request: Request;
   readonly #listed: ListedFile;
   readonly #validation: Validation;
@@ -72,36 +60,30 @@ export class Responder {
   readonly #sources: BodySources;
 
   constructor(parts: ResponderParts) {
-    const { request, range, listed, playerRanges } = parts;
-    const isPlaying = playerRanges?.isPlaying(range);
-    const isSeek = parts.isPlayer && range.start > 0 && !isPlaying;
+    const { request, range, listed } = parts;
     this.#parts = parts;
     this.#request = request;
-    this.#range = playerRanges?.cut(range, listed.pieceBytes) ?? range;
+    this.#range = range;
     this.#listed = listed;
     this.#validation = new Validation(request, listed, parts.heads);
-    this.#leader = new LeaderSource(parts, isSeek ? SEEK : undefined);
+    this.#leader = new LeaderSource(parts);
     this.#sources = new BodySources(parts, this.#leader, this.#validation);
-    this.#isBeginning = isPlaying === false && !this.#leader.waitsForPeers;
-    if (playerRanges)
-      this.#sources.keepToNetwork((bytes) => range.start === 0 && playerRanges.sawFileStart(bytes));
   }
 
   async get(): Promise<PageResponse> {
     const known = this.#parts.heads.get(this.#listed);
     if (!known && !this.#isWorthProbing) return this.#fromNetwork();
-    if (!known && this.#listed.isOptedIn && !this.#isBeginning)
-      await within(ELEMENT_WAIT_MS, this.#leader.ready());
+    if (!known && this.#listed.isOptedIn) await within(ELEMENT_WAIT_MS, this.#leader.ready());
     if (!known && !this.#leader.hasPeers) return this.#fromNetwork();
     if (this.#needsAll) {
       // The first and the last piece may be those of an earlier version, so the store's word counts only for a known file.
       const hasAll = known ? this.#sources.canDoWithoutOrigin(this.#range) : this.#leader.hasAll(this.#range);
       return (await hasAll) ? this.#fromPeers(true, known) : this.#fromNetwork();
     }
-    const isStored = await this.#sources.isStored(this.#range);
-    if (this.#isBeginning && !isStored) return this.#fromNetwork();
-    const isAvailable = isStored || (await this.#leader.availability(this.#range)) !== "none";
-    return isAvailable || this.#mayShareDownload ? this.#fromPeers(isAvailable, known) : this.#fromNetwork();
+    const hasStart = await isStored(this.#listed, this.#range.start);
+    const isAvailable = hasStart || (await this.#leader.availability(this.#range)) !== "none";
+    // The engine also gets a file that no peer has yet, as others may want it at the same time.
+    return isAvailable || this.#leader.hasPeers ? this.#fromPeers(isAvailable, known) : this.#fromNetwork();
   }
 
   /** In place of `get`, once the origin has responded to the page's request. */
@@ -114,7 +96,7 @@ export class Responder {
    * site that has chosen to wait for peers accepts that.
    */
   get #needsAll(): boolean {
-    if (this.#parts.isPlayer || this.#leader.waitsForPeers) return false;
+    if (this.#leader.waitsForPeers) return false;
     const { start, end } = this.#range;
     const { isOptedIn, pieceBytes, sizeBytes } = this.#listed;
     // The origin completes a response in whole pieces, which may be several times a small range.
@@ -124,16 +106,6 @@ export class Responder {
   /** Whether a few bytes from the origin can show that the rest need not come from there. */
   get #isWorthProbing(): boolean {
     return this.#listed.sizeBytes >= MIN_PROBED_BYTES && canBeMatched(this.#listed);
-  }
-
-  /** Whether the engine gets a file that no peer has yet, as others may want it at the same time. */
-  get #mayShareDownload(): boolean {
-    return (this.#isPatient || this.#listed.sizeBytes >= MIN_SHARED_BYTES) && this.#leader.hasPeers;
-  }
-
-  /** The site has chosen to wait for peers, with `data-rivulet` or `patienceMs`. */
-  get #isPatient(): boolean {
-    return this.#listed.isOptedIn || this.#leader.waitsForPeers;
   }
 
   /** The file from the store or the engine, if the origin agrees. Otherwise the origin's response to the page's request. */
@@ -146,9 +118,7 @@ export class Responder {
     // The engine's requests would fail where CORS is missing.
     const isReadable = !this.#validation.isCrossOrigin || heads.get(this.#listed)?.isConfirmed;
     const isLikely = isAvailable && isReadable && (heads.lastWasListed || this.#listed.isOptedIn);
-    // The engine would download what no peer has, and the probe may yet end in the page's own request.
     const isEarly =
-      (isAvailable || this.#isPatient) &&
       !isPrecompressed(storedUrl(this.#listed.listedUrl)) &&
       (isLikely || !(await resultWithin(SLOW_PROBE_MS, validated)));
     const early = isEarly ? this.#sources.fromStoreOrLeader(this.#range) : undefined;
@@ -161,17 +131,19 @@ export class Responder {
 
   /** The outcome of the page's own request, unless peers that have all of the file connect before it. */
   async #fromNetwork(): Promise<PageResponse> {
-    // A copy of the request, which a signal needs, may have headers that cause a preflight, and is no navigation.
-    if ((this.#validation.isCrossOrigin && !this.#parts.isPlayer) || this.#parts.isDownload)
+    // A copy of the request, which a signal needs, may cause a preflight, loses a player's Range, and is no navigation.
+    if (this.#validation.isCrossOrigin || this.#parts.isPlayer || this.#parts.isDownload)
       return this.#fromOutcome(await this.#validation.fetchOwn().catch(failure));
     const abort = new AbortController();
     let hasResponded = false;
-    const fetching = this.#fetchUntil(abort.signal)
+    // Any option resets these to the Service Worker's own.
+    const { referrer, referrerPolicy } = this.#request;
+    const fetching = fetchNetwork(this.#request, { signal: abort.signal, referrer, referrerPolicy })
       .catch(failure)
       .finally(() => {
         hasResponded = true;
       });
-    while (this.#isWorthProbing && !this.#isBeginning && !hasResponded) {
+    while (this.#isWorthProbing && !hasResponded) {
       if (this.#leader.hasPeers) await within(CHECK_PEERS_EVERY_MS, fetching);
       else await Promise.race([fetching, this.#parts.leaders.changed]);
       if (hasResponded || !this.#leader.hasPeers) continue;
@@ -182,19 +154,6 @@ export class Responder {
       return this.#fromPeers(true);
     }
     return this.#fromOutcome(await fetching);
-  }
-
-  /** Sends the page's request to the network. */
-  #fetchUntil(signal: AbortSignal): Promise<Response> {
-    const request = this.#request;
-    const isPlayersRange = this.#parts.isPlayer && request.headers.has("range");
-    const range = this.#parts.playerRanges && this.#range;
-    const { sizeBytes } = this.#listed;
-    // Any option resets these to the Service Worker's own.
-    const { referrer, referrerPolicy } = request;
-    return isPlayersRange
-      ? fetchForPlayer(request, { range, sizeBytes, signal })
-      : fetchNetwork(request, { signal, referrer, referrerPolicy });
   }
 
   /**
@@ -289,12 +248,7 @@ export class Responder {
 
   /** A response that begins with `first`, and has the headers that the origin sent. */
   #synthesise(first: BodyPart, originHeaders: Headers, onEnd?: () => void): PageResponse {
-    const { start, end } = this.#range;
-    const isPart = this.#request.headers.has("range");
-    const headers = new Headers(originHeaders);
-    headers.set("content-length", String(this.#listed.storedBytes ?? end - start));
-    headers.delete("content-range");
-    if (isPart) headers.set("content-range", `bytes ${start}-${end - 1}/${this.#listed.sizeBytes}`);
+    const { end } = this.#range;
     const ended = this.#parts.keepAlive.begin();
     const body = resumableBody({
       first,
@@ -305,9 +259,23 @@ export class Responder {
         onEnd?.();
       },
     });
-    const init = isPart ? { status: 206, statusText: "Partial Content" } : { status: 200, statusText: "OK" };
-    return { response: new Response(body, { ...init, headers }), isSynthetic: true };
+    return syntheticResponse(body, originHeaders, this.#parts);
   }
+}
+
+/** The response to a request for `range`, with the headers that the origin sent. */
+export function syntheticResponse(
+  body: ReadableStream<Uint8Array>,
+  originHeaders: Headers,
+  { request, listed, range: { start, end } }: Pick<ResponderParts, "request" | "listed" | "range">,
+): PageResponse {
+  const isPart = request.headers.has("range");
+  const headers = new Headers(originHeaders);
+  headers.set("content-length", String(listed.storedBytes ?? end - start));
+  headers.delete("content-range");
+  if (isPart) headers.set("content-range", `bytes ${start}-${end - 1}/${listed.sizeBytes}`);
+  const init = isPart ? { status: 206, statusText: "Partial Content" } : { status: 200, statusText: "OK" };
+  return { response: new Response(body, { ...init, headers }), isSynthetic: true };
 }
 
 function failure(error: unknown): Outcome {

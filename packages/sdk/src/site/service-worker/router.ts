@@ -1,12 +1,9 @@
 import { isPrecompressed } from "../../base/http.ts";
-import { requestedRange } from "../../client/bodies/hidden-range.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
 import type { Load } from "../../platform/loads.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { isCrossOrigin } from "../../platform/urls.ts";
-import { CrossOriginPlayers, withCors } from "./cross-origin-players.ts";
-import { EarlyPlayers } from "./early-players.ts";
 import type { FileRequest } from "./file-request.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { LeaderSource, type LeaderSourceParts } from "./leader-source.ts";
@@ -16,10 +13,11 @@ import { backToBrowser, fetchNetwork } from "./network.ts";
 import { NetworkLoads } from "./network-loads.ts";
 import { PartLookups } from "./part-lookups.ts";
 import type { PeerHistory } from "./peer-history.ts";
-import { AllPlayerRanges, fetchForPlayer, type PlayerRanges } from "./player-ranges.ts";
-import { isFirstRequest, isPlayer, type Players } from "./players.ts";
+import { PlayerAdmission } from "./player-admission.ts";
+import { PlayerResponder } from "./player-responder.ts";
+import { isPlayer, type Players } from "./players.ts";
 import { QueuedCopies } from "./queued-copies.ts";
-import { type PageResponse, Responder, type ResponderParts } from "./responder.ts";
+import { type PageResponse, Responder } from "./responder.ts";
 import type { FetchEvent } from "./scope.ts";
 import { isStoredForm } from "./stored-form.ts";
 import type { OriginHeads } from "./validation.ts";
@@ -39,38 +37,28 @@ interface Wanted {
 
 type Sent = Pick<FetchEvent, "request" | "clientId">;
 
-/** What is known of a file that a page has named. */
-const NAMED = { isOptedIn: false, mediaType: undefined };
-
 /** Leads a request, or its bytes, to the leader of the manifest that lists it, or leaves it to the network. */
 export class Router {
   readonly manifests: KnownManifests;
   readonly leaders: Leaders;
   readonly partLookups: PartLookups;
-  readonly earlyPlayers: EarlyPlayers;
-  readonly crossOriginPlayers: CrossOriginPlayers;
+  readonly admission: PlayerAdmission;
   readonly loads = new NetworkLoads((load) => this.report(load));
   readonly #parts: RouterParts;
   readonly #copies: QueuedCopies;
-  readonly #playerRanges = new AllPlayerRanges();
 
   constructor(parts: RouterParts, manifests: KnownManifests) {
     this.#parts = parts;
     this.manifests = manifests;
     this.leaders = new Leaders(parts.pages, (manifest, had) => parts.peerHistory.record(manifest, had));
     this.partLookups = new PartLookups(manifests, this.leaders);
-    this.earlyPlayers = new EarlyPlayers(this.leaders, parts.keepAlive);
-    this.crossOriginPlayers = new CrossOriginPlayers({
-      manifests,
-      earlyPlayers: this.earlyPlayers,
-      heads: parts.heads,
-    });
+    this.admission = new PlayerAdmission(this.leaders, parts.heads);
     this.#copies = new QueuedCopies(this.leaders, parts.keepAlive);
   }
 
   /** Tells the leader of the manifest that lists the URL. False when none does. */
   report(load: Load): boolean {
-    const manifest = (this.manifests.find(load.url) ?? this.earlyPlayers.namedBy(load.url))?.manifest;
+    const manifest = this.manifests.find(load.url)?.manifest;
     if (manifest) this.leaders.report(manifest, load);
     return manifest !== undefined;
   }
@@ -81,15 +69,16 @@ export class Router {
     const { players } = this.#parts;
     const listed = this.find(fileRequest);
     const range = listed && rangeOf(fileRequest, listed);
-    const wanted =
-      listed && range && this.#isWorthwhile(listed, range, request) ? { listed, range } : undefined;
-    if (!isPlayer(request)) return this.#serveFile(event, fileRequest, wanted);
-    const manifest = (listed ? wanted?.listed : this.earlyPlayers.namedBy(fileRequest.url))?.manifest;
-    if (!players.isHandled(clientId, fileRequest, manifest ? (listed ?? NAMED) : undefined)) return undefined;
-    if (manifest) this.#copies.played(manifest);
-    return isCrossOrigin(request.url)
-      ? this.#serveCrossOriginPlayer(event, fileRequest, wanted)
-      : this.#servePlayer(event, fileRequest, wanted);
+    const wanted = listed && range && { listed, range };
+    if (!isPlayer(request)) {
+      const isWorthwhile = wanted && this.#isWorthwhile(wanted.listed, wanted.range);
+      return this.#serveFile(event, fileRequest, isWorthwhile ? wanted : undefined);
+    }
+    const isNew = !players.hasBegun(clientId, request.url);
+    const mayServe = wanted && this.admission.mayAdmit(wanted.listed);
+    return players.isHandled(clientId, fileRequest, mayServe ? listed : undefined)
+      ? this.#servePlayer(event, wanted, isNew)
+      : undefined;
   }
 
   /** A file that is stored compressed is taken to reach the page decoded, unless the origin has sent it as it is. */
@@ -105,34 +94,47 @@ export class Router {
   }
 
   /** Whether handling the request may beat the browser's own fetch. It does not when no peer has a small file. */
-  #isWorthwhile(listed: ListedFile, { start, end }: ByteRange, request: Request): boolean {
+  #isWorthwhile(listed: ListedFile, { start, end }: ByteRange): boolean {
     const { heads, peerHistory } = this.#parts;
     const known = heads.get(listed);
     if (known) return known.isListed && !known.isCached;
     // The HTTP cache may not give it back, so it can only be seeded if it passes through here.
-    if ((isPlayer(request) ? listed.sizeBytes : end - start) >= LARGE_FILE_BYTES) return true;
+    if (end - start >= LARGE_FILE_BYTES) return true;
     // Peers may connect while the response is in flight, and then continue it.
     if (listed.isOptedIn) return true;
-    // Its probe would delay it.
-    if (isPlayer(request) && isCrossOrigin(request.url)) return false;
     return this.leaders.get(listed.manifest)?.hasPeers || peerHistory.mayHavePeers(listed.manifest);
   }
 
   // There is no `waitUntil` for the body's end: Chromium ends an event after five minutes, and its response with it, but not a
   // response whose event is over.
-  async #serve(
-    { request, clientId }: Sent,
-    wanted: Wanted,
-    { isPlayer, playerRanges }: Pick<ResponderParts, "isPlayer" | "playerRanges"> = { isPlayer: false },
-  ): Promise<PageResponse> {
+  async #serve({ request, clientId }: Sent, wanted: Wanted): Promise<PageResponse> {
     const { leaders, loads } = this;
-    const parts = { ...this.#parts, ...wanted, leaders, loads, request, pageId: clientId, playerRanges };
-    const stored = wanted.listed.storedBytes === undefined ? undefined : await this.#storedOnPeers(parts);
-    const mayWaitMs = playerRanges?.leadMs(wanted.range, loads.bytesPerSecond);
-    const { manifest, sizeBytes } = wanted.listed;
-    const isLarge = !isPlayer && wanted.range.end - wanted.range.start >= LARGE_FILE_BYTES;
+    const { manifest, sizeBytes, storedBytes } = wanted.listed;
+    const sent = { request, pageId: clientId, isPlayer: isPlayer(request) };
+    const isLarge = (sent.isPlayer ? sizeBytes : wanted.range.end - wanted.range.start) >= LARGE_FILE_BYTES;
     const onNetworkBody = () => void (isLarge && this.#copies.downloads(manifest, sizeBytes));
-    return new Responder({ ...parts, ...stored, mayWaitMs, isPlayer, onNetworkBody }).get();
+    const parts = { ...this.#parts, ...wanted, ...sent, leaders, loads, onNetworkBody };
+    if (sent.isPlayer && isLarge && request.headers.has("range")) return new PlayerResponder(parts).get();
+    const stored = storedBytes === undefined ? undefined : await this.#storedOnPeers(parts);
+    return new Responder({ ...parts, ...stored }).get();
+  }
+
+  /** Once a player has had a synthetic response, it needs them to the end, even if its file is not listed (players.ts). */
+  async #servePlayer(sent: Sent, wanted: Wanted | undefined, isNew: boolean): Promise<Response> {
+    const { request, clientId } = sent;
+    const isServed = wanted && (!isNew || (await this.admission.admits(wanted.listed, clientId)));
+    const served = isServed ? await this.#serve(sent, wanted) : undefined;
+    if (served?.isSynthetic) {
+      this.report({ kind: "served", url: request.url });
+      return served.response;
+    }
+    if (isNew) {
+      this.#parts.players.leaveToNetwork(clientId, request.url);
+      return served?.response ?? backToBrowser(request.url);
+    }
+    const response = served?.response ?? (await fetchNetwork(request));
+    // With CORS, a player accepts both kinds.
+    return response.ok && request.mode !== "cors" ? new Response(response.body, response) : response;
   }
 
   /** If the origin's response shows that a compressed file arrives as it is stored, peers may continue that form. */
@@ -161,81 +163,8 @@ export class Router {
     const listed = this.#parts.heads.get(parts.listed) ? undefined : this.manifests.find(parts.request.url);
     if (!listed) return undefined;
     const range = { start: 0, end: listed.sizeBytes };
-    const leader = new LeaderSource({ ...parts, listed }, undefined);
+    const leader = new LeaderSource({ ...parts, listed });
     return leader.hasPeers && (await leader.availability(range)) !== "none" ? { listed, range } : undefined;
-  }
-
-  /** Once a player has had a synthetic response, it needs them to the end, even if its file is not listed (players.ts). */
-  async #servePlayer(
-    event: FetchEvent,
-    fileRequest: FileRequest,
-    wanted: Wanted | undefined,
-  ): Promise<Response> {
-    const { response, isSynthetic } = await this.#nextRange(event, wanted, undefined);
-    if (isSynthetic || this.#parts.players.startedByNetwork(event.clientId, fileRequest)) return response;
-    return response.ok ? new Response(response.body, response) : response;
-  }
-
-  /** A player that cannot begin with CORS sends its own requests. */
-  async #serveCrossOriginPlayer(
-    { request: own, clientId }: FetchEvent,
-    fileRequest: FileRequest,
-    wanted: Wanted | undefined,
-  ): Promise<Response> {
-    const request = withCors(own);
-    const serve = async () => {
-      const sizeBytes = await this.crossOriginPlayers.sizeOf(clientId, request.url);
-      const { response } = await this.#nextRange({ request, clientId }, wanted, sizeBytes);
-      return new Response(response.body, response);
-    };
-    const { players } = this.#parts;
-    if (!isFirstRequest(fileRequest.range) || players.hadSynthetic(clientId, own.url)) return serve();
-    const isAdmitted = typeof (await this.crossOriginPlayers.admit(clientId, request)) === "number";
-    const response = isAdmitted ? await serve().catch(() => undefined) : undefined;
-    if (response?.ok) {
-      players.startedSynthetic(clientId, own.url);
-      return response;
-    }
-    void response?.body?.cancel().catch(() => undefined);
-    players.startedByNetwork(clientId, fileRequest);
-    return backToBrowser(own.url);
-  }
-
-  /** `sizeBytes`: of a file on another origin. */
-  async #nextRange(
-    sent: Sent,
-    wanted: Wanted | undefined,
-    sizeBytes: number | undefined,
-  ): Promise<PageResponse> {
-    const { request, clientId } = sent;
-    const ranges = this.#playerRanges.of(clientId, request.url);
-    const isCut = request.headers.has("range") && (wanted?.listed.sizeBytes ?? 0) >= LARGE_FILE_BYTES;
-    const served = await (wanted
-      ? this.#serve(sent, wanted, { isPlayer: true, playerRanges: isCut ? ranges : undefined })
-      : this.#serveUnlisted(request, ranges, sizeBytes));
-    ranges.responds(served.response);
-    return served;
-  }
-
-  /** On a first visit, the manifest is not known before the page runs an engine. */
-  async #serveUnlisted(
-    request: Request,
-    ranges: PlayerRanges,
-    sizeBytes: number | undefined,
-  ): Promise<PageResponse> {
-    const { url, headers } = request;
-    const isOwnOrigin = !isCrossOrigin(url);
-    const requested = requestedRange(headers.get("range"));
-    // Only an open range shows the length of another origin's file.
-    const range = requested && (isOwnOrigin || sizeBytes) ? ranges.cut(requested) : undefined;
-    const requestedAt = performance.now();
-    const response = await (requested
-      ? fetchForPlayer(request, { range, sizeBytes })
-      : fetchNetwork(request));
-    if (response.status !== 206) return { response, isSynthetic: false };
-    // Resource Timing may hide the size of another origin's response.
-    const onRead = isOwnOrigin ? undefined : this.loads.meter(url, requestedAt);
-    return { response: this.earlyPlayers.copied(url, response, onRead), isSynthetic: true };
   }
 }
 

@@ -124,7 +124,7 @@ scope.addEventListener("message", (event) => {
   event.stopImmediatePropagation();
   const pageId = event.source?.id ?? "";
   taggedPages.add(pageId);
-  const { manifests, leaders, partLookups } = routes.of(pageId);
+  const { manifests, leaders, partLookups, admission } = routes.of(pageId);
   switch (message.rivulet) {
     case "guarded":
       return players.setGuarded(pageId);
@@ -183,6 +183,7 @@ scope.addEventListener("message", (event) => {
       for (const records of persistent) records.forget();
       return event.ports[0]?.postMessage("forgotten");
     case "leave":
+      if (message.hasPeers) admission.expectPeers(message.manifest);
       if (event.source) leaders.leave(message.manifest, event.source.id);
       return;
   }
@@ -206,21 +207,18 @@ async function claim(
 
 async function nameLargeFile(
   pageId: string,
-  { url, manifest, mirrors, isPlayed, heldBy }: Extract<ToServiceWorker, { rivulet: "large" }>,
+  { url, manifest, mirrors, isWaiting, hasPeers }: Extract<ToServiceWorker, { rivulet: "large" }>,
 ): Promise<LargeFileReply> {
   const router = routes.of(pageId);
-  const { leaders, earlyPlayers, crossOriginPlayers } = router;
-  if (isPlayed) earlyPlayers.name(url, { manifest, mirrors });
-  // A page that has registered this Service Worker early sends no `waiting`, and `retireIfRemoved` needs its manifest.
-  if (isPlayed && !leaders.get(manifest)) peerHistory.record(manifest, false);
-  if (heldBy && isCrossOrigin(url)) {
-    const admission = await crossOriginPlayers.admit(pageId, new Request(url, { referrer: heldBy }));
-    if (typeof admission === "number") return "readable";
-    if (!players.hadSynthetic(pageId, url)) players.startedByNetwork(pageId, { url, range: null });
-    return admission;
+  const { manifests, leaders, admission } = router;
+  if (isWaiting) manifests.mark([url]);
+  if (hasPeers) {
+    admission.expectPeers(manifest);
+    await manifests.lookUp(url, { manifest, mirrors });
   }
   const listed = blockedHosts.has(url) ? undefined : router.find({ url, range: null });
   if (!listed) return "unlisted";
+  if (isWaiting && (await admission.admits(listed, pageId))) return listed.sizeBytes;
   return leaders.get(listed.manifest)?.hasPeers ? "has-peers" : "listed";
 }
 
@@ -350,12 +348,14 @@ function handle(event: FetchEvent): Promise<Response> | undefined {
   }
   const { url } = request;
   const respond = () => routes.of(event.clientId).respond(event, fileRequest) ?? asStream();
+  const isBegun = () => isPlayer(request) && players.hasBegun(event.clientId, url);
   const lookUp = () =>
-    isThirdParty(url, router.manifests) ? undefined : router.partLookups.wait(url, isPlayer(request));
+    isThirdParty(url, router.manifests) || isBegun()
+      ? undefined
+      : router.partLookups.wait(url, isPlayer(request));
   const waiting = isLoaded ? lookUp() : within(LOAD_TIMEOUT_MS, loaded);
-  // Mostly a third party's video, which has woken the Service Worker. Once that has loaded, it does not wait for it again.
-  const pass = () =>
-    isLoaded && isThirdParty(url, router.manifests) ? backToBrowser(url) : fetchNetwork(request);
+  // A player's request has woken the Service Worker, or waited for a lookup. Neither happens to it a second time.
+  const pass = () => (isLoaded && isBegun() ? backToBrowser(url) : fetchNetwork(request));
   const responding = waiting ? waiting.then(() => respond() ?? pass()) : respond();
   return responding && isCrossOrigin(url) ? blockedHosts.orRedirect(url, responding) : responding;
 }

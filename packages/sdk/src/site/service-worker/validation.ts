@@ -5,13 +5,11 @@ import { second } from "../../base/time.ts";
 import { lastByteRange } from "../../client/bodies/hidden-range.ts";
 import { isDecoded } from "../../content/decoded-files.ts";
 import { lifetimeMs } from "../../platform/origin/freshness.ts";
-import { isPrivate } from "../../platform/origin/personal.ts";
 import { rangeNeedsPreflight } from "../../platform/origin/range-preflight.ts";
 import { HEADS } from "../../platform/store/indexeddb-records.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import { isCrossOrigin, keyOf } from "../../platform/urls.ts";
-import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import { compareResponse, type Match } from "../response-match.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchFile } from "./network.ts";
@@ -99,29 +97,6 @@ export class Validation {
     if (status < 400 && this.compare(response) !== "listed")
       this.#heads.record(this.#listed, headers, { isListed: false, isCached: false });
     return this.fetchOwn();
-  }
-
-  /**
-   * Whether a player may get the file from requests like this one, in place of its own: undefined, or why not. Its first
-   * `revalidate` then needs no request.
-   */
-  async admit(): Promise<Bypass | "unlisted" | undefined> {
-    // The player's own ranges need no preflight.
-    if (this.avoidsRanges) return "unlisted";
-    const known = this.#heads.get(this.#listed);
-    if (known?.isConfirmed && this.#isFresh(known)) return undefined;
-    const isCurrent = this.#listed.isCurrent();
-    const response = await this.fetch({ range: this.#probedRange }).catch(() => undefined);
-    if (!response) return "unreadable";
-    const { type, status, headers } = response;
-    void response.body?.cancel().catch(() => undefined);
-    if (type === "opaqueredirect") return "redirected";
-    if (status === 401 || status === 403 || (isPrivate(headers) && !this.#listed.isOptedIn)) return "cookies";
-    // An origin that is failing, or ignores ranges.
-    if (status >= 500 || status === 200) return "unlisted";
-    if (this.compare(response) !== "listed") return "differs";
-    if (!(await this.confirms(response, isCurrent))) return "unlisted";
-    return void this.#heads.setEarly(this.#listed, Promise.resolve(this.#accept(headers)));
   }
 
   /** CORS hides Age, so another origin's response may have been about to expire. */
