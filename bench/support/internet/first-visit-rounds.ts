@@ -138,9 +138,9 @@ export async function bundleRound(
   };
 }
 
-/** An MP4 in HD with autoplay: its first frame and its seeks, alone and beside one earlier visitor. */
+/** An MP4 in HD with autoplay: its first frame and its seeks. A marked player also plays beside one earlier visitor. */
 export async function filmStartRound(stage: InternetStage): Promise<Measurements> {
-  const site = await publishFilm(stage);
+  const [unmarked, site] = [await publishFilm(stage, "src"), await publishFilm(stage, "data-rivulet")];
   const look = async (page: Page) => {
     const firstFrameMs = await numberIn(page, "window.firstFrameMs");
     const seeksMs: number[] = [];
@@ -150,12 +150,13 @@ export async function filmStartRound(stage: InternetStage): Promise<Measurements
     }
     return { firstFrameMs, seekMs: mean(seeksMs) };
   };
-  const plain = await site.visit("plain", look);
-  const alone = await site.visit("rivulet", look);
+  const plain = await unmarked.visit("plain", look);
+  const alone = await unmarked.visit("rivulet", look);
+  const marked = await site.visit("rivulet", look);
   await site.addHolders(1);
-  const shared = await site.visit("rivulet", look);
+  const peer = await site.visit("rivulet", look);
   await site.close();
-  const figures = Object.entries({ plain, alone, peer: shared }).flatMap(([name, { seen, originBytes }]) => [
+  const figures = Object.entries({ plain, alone, marked, peer }).flatMap(([name, { seen, originBytes }]) => [
     [`${name}FirstFrameMs`, Math.round(seen.firstFrameMs)],
     [`${name}SeekMs`, Math.round(seen.seekMs)],
     [`${name}OriginMB`, originBytes / 1e6],
@@ -163,9 +164,9 @@ export async function filmStartRound(stage: InternetStage): Promise<Measurements
   return Object.fromEntries(figures);
 }
 
-/** The same MP4, watched to its end beside one earlier visitor. */
+/** The same MP4 in a marked player, watched to its end beside one earlier visitor. */
 export async function filmRound(stage: InternetStage): Promise<Measurements> {
-  const site = await publishFilm(stage);
+  const site = await publishFilm(stage, "data-rivulet");
   await site.addHolders(1);
   const { seen, originBytes } = await site.visit("rivulet", async (page) => {
     await numberIn(page, `${VIDEO}.ended`);
@@ -175,8 +176,8 @@ export async function filmRound(stage: InternetStage): Promise<Measurements> {
   return { offload: 1 - originBytes / film().byteLength, stalls: seen };
 }
 
-function publishFilm(stage: InternetStage): Promise<PreparedPage> {
-  const bodyOf = (url: string) => `<body><video src="${url}" autoplay muted></video><script>
+function publishFilm(stage: InternetStage, attribute: "src" | "data-rivulet"): Promise<PreparedPage> {
+  const bodyOf = (url: string) => `<body><video ${attribute}="${url}" autoplay muted></video><script>
     const video = ${VIDEO};
     window.stalls = 0;
     video.onplaying = () => (window.firstFrameMs ??= performance.now());
