@@ -29,8 +29,8 @@ const CASES: readonly (readonly [page: string, Partial<PageRequests>, says?: Reg
   ["a plain player on a CDN", player(CDN_FILM, { isEarly: false }), /^player-no-cors .* film\.mp4 /],
   ["a player with crossorigin on a CDN", player(CDN_FILM, { hasCors: true }), /^player-unmarked/],
   ["a marked player on a CDN", { ...player(CDN_FILM, { isMarked: true }), ...sent("video", [CDN_FILM]) }],
-  ["new Audio()", sent("audio", [FILM]), /^player-unmarked/],
-  ["new Audio() on a CDN", sent("audio", [CDN_FILM], SERVED_AT), /^player-no-cors/],
+  ["new Audio()", sent("audio", [FILM]), /^player-unmarked .* append it to the document/],
+  ["new Audio() on a CDN", sent("audio", [CDN_FILM], SERVED_AT), /^player-no-cors .* only in the document.* append it/],
   ["new Audio() on a CDN that was served", { ...sent("audio", [CDN_FILM], SERVED_AT), counted: [FILM] }],
   ["an XMLHttpRequest", { ...sent("xmlhttprequest", [DATA]), ...WORKER }, /^request-too-early An XMLHttpRequest requests game\.data /],
   ["an XMLHttpRequest that has waited", sent("xmlhttprequest", [DATA], SERVED_AT)],
@@ -51,5 +51,5 @@ for (const [name, page, says] of CASES)
       sizeOf: (url) => (SOUNDS.includes(url) ? MIB : [DATA, FILM, CDN_FILM].includes(url) ? 4 * MIB : 0),
       ...page,
     });
-    assert.match(advice ? `${advice.cause} ${advice.why}` : "", says ?? /^$/);
+    assert.match(advice ? `${advice.cause} ${advice.why} ${advice.fix}` : "", says ?? /^$/);
   });

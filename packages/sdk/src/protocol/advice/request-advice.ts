@@ -21,21 +21,22 @@ export function filePreloaded(url = "a large file"): Advice {
   };
 }
 
-const MARK = "Give the player, or its <source>, data-rivulet in place of src.";
+/** A lone visitor seeds only what players in the document have loaded: the events of others do not reach it. */
+const MARK = `Give the player, or its <source>, data-rivulet in place of src. If a script creates it, as by new Audio(), append it to the document, set its crossOrigin to "anonymous", and its src ${WAIT}`;
 
 export function playerUnmarked(url = "a large file"): Advice {
   return {
     cause: "player-unmarked",
     why: `A <video> or <audio> requests ${url} ${TOO_EARLY}`,
-    fix: `${MARK} If a script creates it, as by new Audio(), you can do that ${WAIT}`,
+    fix: MARK,
   };
 }
 
 export function playerWithoutCors(url = "a large file"): Advice {
   return {
     cause: "player-no-cors",
-    why: `A <video> or <audio> requests ${url} from another host, where only a player with crossorigin or data-rivulet is shared.`,
-    fix: `${MARK} If a script creates it, as by new Audio(), set its crossOrigin to "anonymous", and its src ${WAIT}`,
+    why: `A <video> or <audio> requests ${url} from another host, where it is shared only in the document, with crossorigin or data-rivulet.`,
+    fix: MARK,
   };
 }
 
