@@ -57,7 +57,11 @@ test("a loader's files are found by their names, and the tag runs before all scr
   assert.ok(pages["index.html"]?.includes(`${tagOf()}<script>theme()</script>${loader}`));
   assert.doesNotMatch(tagOf() ?? "", /defer|async|data-worker/);
   assert.equal(tagOf("about.html"), undefined);
-  assert.match(stdout, /Saves +on a first page, .* uses fetch: Build\/game\.wasm \(5.*\n +A Web Worker or/);
+  assert.match(stdout, /Saves +on a first page, .* uses fetch: Build\/game\.wasm \(5.*\n +A Web Worker, /);
+  assert.match(
+    stdout,
+    /new Audio\(\) must wait.*\n +By default not if its URL has a query, or .* in about 3 s/,
+  );
 });
 
 test("the tag is deferred if only modules load the file", async (t) => {

@@ -78,7 +78,9 @@ function firstPageLines({ pages }: PreparedSite): string[] {
   const lines = [
     played && `on a first page, if a peer has loaded it: ${played}`,
     scripted && `on a first page, if a peer has loaded it and the page uses fetch: ${scripted}`,
-    scripted && "  A Web Worker or an XMLHttpRequest must wait for Rivulet.controlled; see docs/site.md",
+    scripted &&
+      "  A Web Worker, XMLHttpRequest or new Audio() must wait for Rivulet.controlled; see docs/site.md",
+    scripted && "  By default not if its URL has a query, or if the origin sends it in about 3 s",
   ].filter(Boolean);
   const isMissed = visits.some(({ missed }) => missed.length > 0);
   return lines.length === 0 && isMissed ? ["nothing on a first page, without the change below"] : lines;
