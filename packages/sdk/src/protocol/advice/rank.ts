@@ -1,4 +1,4 @@
-import { type ContentKind, REASON_TEXTS, rankReasons } from "../signaling/reason-texts.ts";
+import { type ContentKind, REASON_ADVICE, rankReasons } from "../signaling/reason-texts.ts";
 import type { FallbackReason, OriginBytesByReason } from "../signaling/report.ts";
 import { type Advice, CAUSES, type CauseName } from "./causes.ts";
 
@@ -18,7 +18,7 @@ export function rankCauses({
 }: Evidence): Advice<CauseName | FallbackReason>[] {
   const mistakes = CAUSES.flatMap((name) => found.find((advice) => advice?.cause === name) ?? []);
   const reasons = rankReasons(originBytes).map(([cause]) => {
-    const text = REASON_TEXTS[cause];
+    const text = REASON_ADVICE[cause];
     const fix = content && (text[content] ?? (content === "patientFiles" ? text.files : undefined));
     return { cause, why: text.why, fix: fix ?? text.advice };
   });
