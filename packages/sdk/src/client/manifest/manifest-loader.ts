@@ -48,6 +48,10 @@ export async function loadManifest(file: ManifestFile): Promise<LoadedManifest> 
 
 const IDLE_TIMEOUT_MS = 5 * second;
 
+const CHECK_OPTION = "Check the `manifest` option; `rivulet manifest DIR` generates the file.";
+const AFTER_TIMEOUT =
+  "Its host is slow, or busy with six HTTP/1.1 downloads: use HTTP/2, or start those after `Rivulet.controlled`.";
+
 const MAX_MESSAGE_LENGTH = 500;
 
 /** Why the manifest service refused a request, by the response that is the error's cause. */
@@ -99,13 +103,11 @@ export async function downloadUnverified({
   readonly bytes: Uint8Array;
   readonly response: Response;
 }> {
-  const unreachable = (why: string, cause?: unknown) =>
-    new RivuletError(
-      "manifest-unreachable",
-      `The manifest ${url} ${why}. Check the \`manifest\` option; \`rivulet manifest DIR\` generates the file.`,
-      { cause },
-    );
   const abort = new AbortController();
+  const unreachable = (why: string, cause?: unknown) => {
+    const fix = abort.signal.aborted ? AFTER_TIMEOUT : CHECK_OPTION;
+    return new RivuletError("manifest-unreachable", `The manifest ${url} ${why}. ${fix}`, { cause });
+  };
   let timer: ReturnType<typeof setTimeout> | undefined;
   const restartTimer = () => {
     clearTimeout(timer);
@@ -135,7 +137,7 @@ export async function downloadUnverified({
     return { bytes: concatBytes(parts), response };
   } catch (cause) {
     if (cause instanceof RivuletError) throw cause;
-    throw unreachable("is unreachable or timed out", cause);
+    throw unreachable(abort.signal.aborted ? "timed out" : "is unreachable", cause);
   } finally {
     clearTimeout(timer);
     abort.abort();
