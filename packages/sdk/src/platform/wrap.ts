@@ -46,17 +46,6 @@ export function wrap<Self, Arguments extends unknown[], Result>(
   attempt(() => Reflect.set(owner, name, proxy));
 }
 
-/** As `wrap`, for a property's getter or setter. */
-export function wrapAccessor<Self, Arguments extends unknown[], Result>(
-  owner: object,
-  [kind, name]: readonly ["get" | "set", string],
-  wrapper: Wrapper<Self, Arguments, Result>,
-): void {
-  const descriptor = Object.getOwnPropertyDescriptor(owner, name);
-  wrap(descriptor, kind, wrapper);
-  if (descriptor) Reflect.defineProperty(owner, name, descriptor);
-}
-
 /** That of the objects which `new XMLHttpRequest()` returns. A library may have replaced the class with a plain function. */
 export function xhrPrototype(): object | undefined {
   return attempt(() => {

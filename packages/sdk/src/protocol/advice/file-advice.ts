@@ -1,9 +1,8 @@
 import type { Advice } from "./causes.ts";
 import { noCors } from "./server-advice.ts";
 
-/** Why a listed file has stayed with the origin, as its response shows. Pages and Service Workers of different releases exchange these. */
-export const BYPASSES = ["unreadable", "redirected", "cookies", "differs"] as const;
-export type Bypass = (typeof BYPASSES)[number];
+/** Why a listed file has stayed with the origin, as its response shows. */
+export type Bypass = "unreadable" | "redirected" | "cookies" | "differs";
 
 export function fileRedirected(url = "A large file"): Advice {
   return {

@@ -1,4 +1,3 @@
-import { KIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import { type Load, loadOf, type Timing } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
@@ -6,8 +5,6 @@ import { keyOf } from "../../platform/urls.ts";
 
 /** A response from the HTTP cache has ended by then, and its Resource Timing says where it came from. */
 const REPORT_AFTER_MS = second;
-/** A smaller response shows round trips, not bandwidth. */
-const MIN_SAMPLE_BYTES = 512 * KIB;
 /** The oldest are forgotten beyond this. */
 const MAX_REMEMBERED = 200;
 
@@ -24,8 +21,6 @@ interface Meter {
  * response that is still open or, in Chromium, was cancelled: those count as they are read.
  */
 export class NetworkLoads {
-  /** The origin's bandwidth, by the last large response; `Infinity` before that. */
-  bytesPerSecond = Number.POSITIVE_INFINITY;
   readonly #report: (load: Load) => void;
   readonly #meters: Meter[] = [];
   /** The latest responses that have ended. */
@@ -40,9 +35,7 @@ export class NetworkLoads {
     // Reads of the HTTP cache are marked, and probes have one byte.
     if (isMarked(timing.name) || load.encodedBytes <= 1) return;
     const url = keyOf(timing.name);
-    const { startTime, responseStart = 0, responseEnd = 0 } = timing;
-    if (load.wireBytes >= MIN_SAMPLE_BYTES)
-      this.bytesPerSecond = (load.wireBytes * second) / (responseEnd - responseStart);
+    const { startTime } = timing;
     const meter = this.#meters.find((one) => !one.isOver && one.url === url && one.createdAt >= startTime);
     if (meter) meter.isOver = true;
     else remember(this.#ended, { url, startTime });

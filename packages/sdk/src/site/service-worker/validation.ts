@@ -27,8 +27,6 @@ const RANGE_REFUSED = new Set([400, 416, 501]);
 /** How much later than the probe the manifest may arrive. It may be on another host, which is down. */
 const MANIFEST_WAIT_MS = second;
 
-export type ValidatedFile = Omit<ListedFile, "pieceBytes" | "hashes" | "manifest">;
-
 /**
  * Validates with the origin that a request would still get the listed file, which may have changed since the manifest was
  * built. The result is the file's response headers or, when the origin has another file or an error, its response to the
@@ -36,7 +34,7 @@ export type ValidatedFile = Omit<ListedFile, "pieceBytes" | "hashes" | "manifest
  */
 export class Validation {
   readonly #request: Request;
-  readonly #listed: ValidatedFile;
+  readonly #listed: ListedFile;
   readonly #heads: OriginHeads;
   /** Any header of ours but Range would cost a preflight. */
   readonly isCrossOrigin: boolean;
@@ -45,7 +43,7 @@ export class Validation {
   /** That, or the origin sent the whole file in response to the probe. */
   ignoresRanges: boolean;
 
-  constructor(request: Request, listed: ValidatedFile, heads: OriginHeads) {
+  constructor(request: Request, listed: ListedFile, heads: OriginHeads) {
     this.#request = request;
     this.#listed = listed;
     this.#heads = heads;
@@ -218,7 +216,7 @@ export class OriginHeads {
   lastWasListed = false;
 
   /** Undefined when the manifest lists another version of the file by now. */
-  get({ url, listedUrl, root }: ValidatedFile): OriginHead | undefined {
+  get({ url, listedUrl, root }: ListedFile): OriginHead | undefined {
     const ofVersion = (head: OriginHead | undefined) =>
       head && equalBytes(head.root, root) ? head : undefined;
     return ofVersion(this.records.get(url)) ?? ofVersion(this.#stored(url, listedUrl));
@@ -233,19 +231,19 @@ export class OriginHeads {
   }
 
   /** `headers`: undefined unless the origin confirms the file. */
-  setEarly({ url, root }: ValidatedFile, headers: Promise<Headers | undefined>): void {
+  setEarly({ url, root }: ListedFile, headers: Promise<Headers | undefined>): void {
     this.#early.set(url, { root, until: Date.now() + EARLY_FOR_MS, headers });
   }
 
   /** The result of an early validation, for one request. */
-  takeEarly({ url, root }: ValidatedFile): Promise<Headers | undefined> | undefined {
+  takeEarly({ url, root }: ListedFile): Promise<Headers | undefined> | undefined {
     const early = this.#early.get(url);
     this.#early.delete(url);
     return early && Date.now() < early.until && equalBytes(early.root, root) ? early.headers : undefined;
   }
 
   record(
-    { url, root }: ValidatedFile,
+    { url, root }: ListedFile,
     headers: Headers,
     state: Pick<OriginHead, "isListed" | "isCached" | "isConfirmed">,
   ): void {
