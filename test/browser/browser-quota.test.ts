@@ -130,6 +130,7 @@ describe("Beside a page's large files, which the site may store itself,", () => 
     ["the store keeps nothing of a file that fits once", [11], 0],
     ["the store evicts earlier files to make room for the site's copy", [3, 3, 3, 17], 4],
     ["the store leaves room for all shards of a model", [4, 4, 4, 4], 5],
+    ["files that exceed the quota together do not keep the store empty", Array(9).fill(4), 10],
     ["a file that the site cannot store evicts nothing", [3, 22], 3],
   ] as const)
     it(name, async () => equal(await storedOf(fileMibs), storedMibs));

@@ -98,7 +98,9 @@ export class VerifiedPieces {
     this.#forgetOldPieces();
     this.#verified.add(piece);
     const resource = this.#geometry.resourceOf(piece);
-    const { sizeBytes: fileBytes } = this.#geometry.resource(resource);
+    const { path, sizeBytes } = this.#geometry.resource(resource);
+    // The store would leave room for the site's own copy of each large segment.
+    const fileBytes = /\.(ts|m4s)(\?|$)/.test(path) ? 0 : sizeBytes;
     const { first, count } = this.#geometry.piecesOf(resource);
     let missing = first + count - 1;
     while (missing >= first && this.#verified.has(missing)) missing--;

@@ -28,7 +28,9 @@ export class BrowserQuota {
   /** Half of what the site's data leaves; less where the site could then not store the page's large files itself. */
   get allowedBytes(): number {
     const leftBytes = this.#leftBytes;
-    return Math.max(0, Math.min(leftBytes / 2, leftBytes - Math.max(this.#largestBytes, this.#loadedBytes)));
+    // A site cannot be keeping all of them, if they exceed the quota.
+    const allBytes = this.#loadedBytes > this.#quotaBytes ? 0 : this.#loadedBytes;
+    return Math.max(0, Math.min(leftBytes / 2, leftBytes - Math.max(this.#largestBytes, allBytes)));
   }
 
   get #leftBytes(): number {
