@@ -108,6 +108,12 @@ test("the file of a plain player or a preload is not promised, and the change is
   assert.match(stderr, /game\.data, preloaded in game\.html\.\n +Remove/);
 });
 
+test("a player that preloads nothing is not too early", async (t) => {
+  const player = '<video preload="none"><source src="film.mp4"></video>';
+  const { stderr } = await prepared(t, { "index.html": page("", player), "film.mp4": LARGE });
+  assert.doesNotMatch(stderr, /played in/);
+});
+
 test("of files with one name, a page gets that in its own folder", async (t) => {
   const game = page('<script>fetch("game.data")</script>');
   const { filesOf } = await prepared(t, {

@@ -32,8 +32,17 @@ export function isShareable(element: Element): boolean {
 export function earlyElements(page: HtmlPage): Element[] {
   return page
     .all("link", "video", "audio", "source")
-    .filter((one) => !isMarked(one))
+    .filter((one) => !isMarked(one) && !waitsForPlay(one))
     .filter((one) => isOfPlayer(one) || /(^|\s)preload(\s|$)/i.test(attributeOf(one, "rel") ?? ""));
+}
+
+function waitsForPlay(element: Element): boolean {
+  const player = (element.tagName === "source" ? element.parentNode : element) as Element;
+  return (
+    isPlayer(player) &&
+    attributeOf(player, "preload") === "none" &&
+    attributeOf(player, "autoplay") === undefined
+  );
 }
 
 /** What the site's owner changes so that one of `earlyElements` is shared. */
