@@ -210,6 +210,15 @@ fullTest(
   },
 );
 
+fullTest("a lone visitor's marked player sends its own request, also beside an engine", async (t) => {
+  const [name, html] = ON_CDN[0];
+  const files = { "index.html": HEAD + html, [name]: mediaOf(t, name) };
+  const site = await openPreparedSite(t, files, { hasCdn: true, flags: ["--set", "engine-start=eager"] });
+  await watch(await site.visit("/index.html"), 5);
+  const [first] = site.origin.log.requests(`/${name}`);
+  assert.deepEqual([first?.range, first?.headers["sec-fetch-mode"]], ["bytes=0-", "no-cors"]);
+});
+
 for (const script of ["rivulet-early.js", "rivulet-sw.js", "rivulet-site.js"])
   fullTest(`a marked video still plays beside a peer if ${script} is missing`, async (t) => {
     const site = await openSite(t, "Chromium", ...PLAYERS[0]);

@@ -8,6 +8,7 @@ import { KeptDownloads } from "../site/early/kept-downloads.ts";
 import { LargeFiles } from "../site/early/large-files.ts";
 import { EARLY_SCRIPT, type EarlyScript, earlyScript } from "../site/early/link.ts";
 import { playerStarter } from "../site/early/players.ts";
+import { keepServiceWorkerAlive } from "../site/early/service-worker-start.ts";
 import { watchPlayers } from "../site/seeding/player-loads.ts";
 
 /*
@@ -38,6 +39,7 @@ function start(dataset: DOMStringMap): void {
   const downloads = new KeptDownloads();
   watchFetches({ files, patience, onDownload: (download) => downloads.add(download) });
   watchPlayers();
+  keepServiceWorkerAlive();
   const link: EarlyScript = {
     files: dataset.files,
     started: started.resolve,

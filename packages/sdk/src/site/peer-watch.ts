@@ -20,6 +20,13 @@ export async function peersConnected(engine: Pick<Rivulet, "company" | "stats">)
   if (engine.stats.peers.length > 0) await sleep(BITFIELD_MS);
 }
 
+/** Whether the signaling server names a peer. */
+export async function hasCompany(engine: Pick<Rivulet, "company">): Promise<boolean> {
+  for (let ms = 0; ms < CONNECT_TIMEOUT_MS && engine.company === undefined; ms += POLL_EVERY_MS)
+    await sleep(POLL_EVERY_MS);
+  return engine.company === true;
+}
+
 export function isControlVisit({ sharing }: Pick<Rivulet, "sharing">): boolean {
   return sharing.because.includes("control-group");
 }

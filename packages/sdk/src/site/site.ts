@@ -23,7 +23,7 @@ import { adviceOnMissedFiles, type PageRequests } from "./missed-files.ts";
 import { watchNativeHls } from "./native-hls-loader.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { watchPageRequests } from "./page-requests.ts";
-import { peersConnected, watchPeers } from "./peer-watch.ts";
+import { hasCompany, peersConnected, watchPeers } from "./peer-watch.ts";
 import { forPlayer } from "./played-files.ts";
 import { personalLoads, reportPageLoads } from "./seeding/page-loads.ts";
 import { ServiceWorkerClient } from "./service-worker-client.ts";
@@ -160,7 +160,10 @@ export class Site implements TabPage {
       markPlayer: async (player, url) => {
         const { manifest = "", mirrors } = options;
         const worker = this.#serviceWorker?.worker;
-        if (worker) await announcePlayer(player, { url, manifest, mirrors, hasPeers: true }, worker);
+        if (!worker) return;
+        // A page that has waited is woken by a peer.
+        const hasPeers = this.#leader ? await hasCompany(this.#leader.engine) : visit.waiting !== undefined;
+        await announcePlayer(player, { url, manifest, mirrors, hasPeers }, worker);
       },
       serviceWorker: () => this.#serviceWorker?.worker,
       storeBytes: this.#storeBytes,

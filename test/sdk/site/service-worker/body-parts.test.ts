@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { MIB, toHex } from "#sdk/base/bytes.ts";
 import { hashOf } from "#sdk/client/bodies/piece-verifier.ts";
 import type { ByteRange } from "#sdk/client/responses/response.ts";
-import { gapEnd, storedPart } from "#sdk/site/service-worker/body-parts.ts";
+import { gapEnd, isAllStored, storedPart } from "#sdk/site/service-worker/body-parts.ts";
 import { PIECE_BYTES, settled, sha256 } from "../../../support/client/sample.ts";
 import { bytesOfResponse } from "../../../support/site/relay.ts";
 import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
@@ -28,7 +28,8 @@ const get = (key: string) => {
   reads++;
   return request(stored.get(key));
 };
-const objectStore = () => ({ get });
+const getKey = (key: string) => request(stored.has(key) ? key : undefined);
+const objectStore = () => ({ get, getKey });
 const transaction = () => {
   transactions++;
   return { objectStore };
@@ -63,6 +64,15 @@ test("what is stored is read in one transaction, and counted as used", async (t)
   found?.part.cancel();
   assert.equal(found?.used.length, 1);
 });
+
+for (const pieces of [
+  [0, 1, 2, 3],
+  [0, 1, 3],
+])
+  test(`a file with the pieces ${pieces} of four is ${pieces.length < 4 ? "not " : ""}all stored`, async (t) => {
+    await store(t, pieces);
+    assert.equal(await isAllStored(listed), pieces.length === 4);
+  });
 
 test("a range is cut from the pieces that it lies in", async (t) => {
   await store(t, [1, 2]);

@@ -4,7 +4,7 @@ import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { planResponse } from "#sdk/client/responses/response.ts";
 import { sleep } from "#sdk/platform/timers.ts";
 import { PlayerResponder } from "#sdk/site/service-worker/player-responder.ts";
-import { MAX_UNREAD_BYTES } from "#sdk/site/service-worker/read-ahead.ts";
+import { MAX_KEPT_BYTES, MAX_UNREAD_BYTES } from "#sdk/site/service-worker/read-ahead.ts";
 import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
 import { bytesOf, resourceOf } from "../../../support/client/sample.ts";
 import { fakeNetwork } from "../../../support/site/fake-network.ts";
@@ -98,6 +98,13 @@ test("a response for a URL that may expire is not cancelled for being ahead", as
   network.answer = refusal(403);
   await playTo();
   assert.equal(network.requests.length, 1);
+});
+
+test("but no more than 64 MiB of it are kept in memory", async (t) => {
+  const film = new Uint8Array(MAX_KEPT_BYTES + 4 * MIB);
+  const { paused, origin } = await openPlayer(t, { film, url: `${VIDEO}?signature=a` });
+  await paused();
+  assert.ok(origin.bytes >= MAX_KEPT_BYTES && origin.bytes < MAX_KEPT_BYTES + 3 * PIECE, `${origin.bytes}`);
 });
 
 test("a player that cancels its request cancels the origin's", async (t) => {

@@ -111,6 +111,17 @@ export async function readPieces(hashes: readonly string[]): Promise<(Uint8Array
 }
 
 /**
+ * Whether the store has all pieces with these hashes. Their bytes are not read.
+ * @throws DOMException when storage is forbidden.
+ */
+export async function hasPieces(hashes: readonly string[]): Promise<boolean> {
+  const keys = await store("readonly", (records) =>
+    Promise.all(hashes.map((hash) => promisifyRequest(records.getKey(hash)))),
+  );
+  return !keys.includes(undefined);
+}
+
+/**
  * The keys of the stored segments, with their prefix. Their bytes are not read.
  * @throws DOMException when storage is forbidden.
  */

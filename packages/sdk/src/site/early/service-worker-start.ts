@@ -1,7 +1,7 @@
 import { hasRivuletName } from "../../page/service-worker-name.ts";
 import { trustedUrl } from "../../platform/trusted-url.ts";
 import { queueRegistration } from "../registration-queue.ts";
-import type { ToServiceWorker } from "../service-worker/messages.ts";
+import type { ToPage, ToServiceWorker } from "../service-worker/messages.ts";
 import { startedMedia } from "../started-media.ts";
 
 /**
@@ -21,4 +21,13 @@ export async function startServiceWorker(url: string): Promise<void> {
   if (container.controller || !hasRivuletName(active)) return;
   active?.postMessage({ rivulet: "claim", media: startedMedia(), keep: true } satisfies ToServiceWorker);
   await new Promise((resolve) => container.addEventListener("controllerchange", resolve, { once: true }));
+}
+
+/** It may be sending a stored file to a page without an engine (keep-alive.ts). */
+export function keepServiceWorkerAlive(): void {
+  const container = navigator.serviceWorker;
+  container.addEventListener("message", ({ data }: MessageEvent<ToPage | undefined>) => {
+    if (data?.rivulet === "wake")
+      container.controller?.postMessage({ rivulet: "awake" } satisfies ToServiceWorker);
+  });
 }

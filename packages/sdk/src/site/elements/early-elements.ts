@@ -26,7 +26,7 @@ export function earlyElements(visit?: TagVisit): ElementServer {
       if (video)
         visit?.quality.measure(video, { autoplay: () => (video.currentSrc ? undefined : video.autoplay) });
       const starting =
-        visit && !visit.elements ? awaitPlayer(element, () => visit.hasPeers(timeoutAt)) : undefined;
+        visit?.waiting && !visit.elements ? awaitPlayer(element, () => visit.hasPeers(timeoutAt)) : undefined;
       if (starting) void starting.then(() => isOver || leaveToBrowser(element, baseURI));
       else if (!visit || visit.elements || (visit.waiting && element.matches("img:not([loading=lazy]),link")))
         serve();

@@ -4,7 +4,7 @@ import { hashOf, matchesHash, PieceVerifier } from "../../client/bodies/piece-ve
 import type { BodyPart } from "../../client/bodies/resumable-body.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { DEADLINE_MS } from "../../platform/store/deadline.ts";
-import { readPieces } from "../../platform/store/listed-files.ts";
+import { hasPieces, readPieces } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import type { ListedFile } from "./listed-files.ts";
 
@@ -18,8 +18,12 @@ async function readInTime(
   first: number,
   count: number,
 ): Promise<(Uint8Array | undefined)[]> {
-  const hashes = Array.from({ length: count }, (_, at) => toHex(hashOf(listed, first + at)));
-  return (await resultWithin(DEADLINE_MS, readPieces(hashes)).catch(() => undefined)) ?? [];
+  const reading = readPieces(namesOf(listed, first, count));
+  return (await resultWithin(DEADLINE_MS, reading).catch(() => undefined)) ?? [];
+}
+
+function namesOf(listed: ListedFile, first: number, count: number): string[] {
+  return Array.from({ length: count }, (_, at) => toHex(hashOf(listed, first + at)));
 }
 
 /**
@@ -86,6 +90,13 @@ export async function isStored(listed: ListedFile, at: number): Promise<boolean>
 /** A store that has the first and the last piece most likely has all. */
 export async function seemsStored(listed: ListedFile, { start, end }: ByteRange): Promise<boolean> {
   return (await isStored(listed, start)) && isStored(listed, end - 1);
+}
+
+/** Exact, because a player that has begun may have loaded just a file's two ends. */
+export async function isAllStored(listed: ListedFile): Promise<boolean> {
+  if (!(await isStored(listed, 0))) return false;
+  const looking = hasPieces(namesOf(listed, 0, Math.ceil(listed.sizeBytes / listed.pieceBytes)));
+  return (await resultWithin(DEADLINE_MS, looking).catch(() => false)) === true;
 }
 
 /** How far ahead the store is searched for the end of a gap. */

@@ -2,7 +2,7 @@ import { second } from "../../base/time.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { rangeNeedsPreflight } from "../../platform/origin/range-preflight.ts";
 import { isCrossOrigin } from "../../platform/urls.ts";
-import { seemsStored } from "./body-parts.ts";
+import { isAllStored } from "./body-parts.ts";
 import { LeaderSource } from "./leader-source.ts";
 import type { Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";
@@ -48,8 +48,7 @@ export class PlayerAdmission {
     const { url, sizeBytes } = listed;
     const leader = new LeaderSource({ request: new Request(url), pageId, listed, leaders: this.#leaders });
     if (this.#hasPeers(listed) && (!mayExpire(url) || leader.waitsForPeers)) return true;
-    const all = { start: 0, end: sizeBytes };
-    return (await seemsStored(listed, all)) || leader.hasAll(all);
+    return (await isAllStored(listed)) || leader.hasAll({ start: 0, end: sizeBytes });
   }
 
   #hasPeers({ manifest }: ListedFile): boolean {

@@ -5,6 +5,8 @@ import { deferred } from "../../platform/timers.ts";
 
 /** About what a browser's own buffers hold beyond those of its player. */
 export const MAX_UNREAD_BYTES = 8 * MIB;
+/** The limit of memory for a response that no other may be able to continue. */
+export const MAX_KEPT_BYTES = 64 * MIB;
 
 interface ReadAheadParts {
   /** A response that is too far ahead ends at a multiple of this. */
@@ -68,7 +70,8 @@ export class ReadAhead {
       if (!value || !this.isOpen) return;
       onRead(value.byteLength);
       const restOfPiece = pieceBytes - (this.position % pieceBytes);
-      const isLast = this.#unreadBytes >= MAX_UNREAD_BYTES && value.byteLength >= restOfPiece && mayEnd();
+      const maxBytes = mayEnd() ? MAX_UNREAD_BYTES : MAX_KEPT_BYTES;
+      const isLast = this.#unreadBytes >= maxBytes && value.byteLength >= restOfPiece;
       const chunk = isLast ? value.subarray(0, restOfPiece) : value;
       this.#unread.push(chunk);
       this.#unreadBytes += chunk.byteLength;

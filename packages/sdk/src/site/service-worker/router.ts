@@ -76,8 +76,10 @@ export class Router {
     }
     const isNew = !players.hasBegun(clientId, request.url);
     const mayServe = wanted && this.admission.mayAdmit(wanted.listed);
+    // The hashes may have shown what no header does, so a player that has begun gets no listed byte after that.
+    const isOther = listed && this.#parts.heads.get(listed)?.isListed === false;
     return players.isHandled(clientId, fileRequest, mayServe ? listed : undefined)
-      ? this.#servePlayer(event, wanted, isNew)
+      ? this.#servePlayer(event, isOther ? undefined : wanted, isNew)
       : undefined;
   }
 
