@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { KeepAlive } from "#sdk/site/service-worker/keep-alive.ts";
+import { KnownManifests } from "#sdk/site/service-worker/listed-files.ts";
+import { PeerHistory } from "#sdk/site/service-worker/peer-history.ts";
+import { Players } from "#sdk/site/service-worker/players.ts";
+import { Router } from "#sdk/site/service-worker/router.ts";
+import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
+import { fakeNetwork } from "../../../support/site/fake-network.ts";
+import { FakePages, listedOf, OTHER_BYTES, VIDEO, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
+
+test("a player whose hashes have shown another file gets the origin's bytes after a seek, and nothing confirms that file", async (t) => {
+  const listed = await listedOf(VIDEO_BYTES, "video/mp4");
+  const network = fakeNetwork(t, OTHER_BYTES);
+  const pages = new FakePages();
+  const [players, heads] = [new Players(pages), new OriginHeads()];
+  await players.records.loaded;
+  const manifests = new KnownManifests(async () => new Map());
+  t.mock.method(manifests, "find", (url: string) => (url === VIDEO ? listed : undefined));
+  const keepAlive = new KeepAlive(pages);
+  t.mock.method(keepAlive, "begin", () => () => undefined);
+  t.mock.method(keepAlive, "passedThrough", () => undefined);
+  const router = new Router({ pages, heads, players, keepAlive, peerHistory: new PeerHistory() }, manifests);
+  players.isHandled("a", { url: VIDEO, range: "bytes=0-" }, listed);
+  heads.record(listed, new Headers(), { isListed: false, isCached: false });
+
+  const range = `bytes=${VIDEO_BYTES.length - 10}-`;
+  const request = Object.defineProperty(new Request(VIDEO, { headers: { range } }), "destination", {
+    value: "video",
+  });
+  const response = await router.respond({ request, clientId: "a" } as never, { url: VIDEO, range });
+  assert.deepEqual(new Uint8Array((await response?.arrayBuffer()) ?? []), OTHER_BYTES.slice(-10));
+  assert.deepEqual([network.requests.map((one) => one.range), heads.get(listed)?.isListed], [[range], false]);
+});
