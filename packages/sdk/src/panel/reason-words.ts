@@ -1,4 +1,9 @@
-import { byContent, REASON_TEXTS, type ReasonText } from "../protocol/signaling/reason-texts.ts";
+import {
+  byContent,
+  REASON_ADVICE,
+  REASON_LABELS,
+  type ReasonText,
+} from "../protocol/signaling/reason-texts.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 
 const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
@@ -80,9 +85,9 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
 /** The panel's words for each reason, such as `why:alone`, in English and German. */
 export const REASON_WORDS = Object.fromEntries(
   (Object.keys(GERMAN) as FallbackReason[]).flatMap((reason) =>
-    (["label", "why", "advice", "video", "files", "patientFiles"] as const).map((text) => [
+    Object.entries({ label: REASON_LABELS[reason], ...REASON_ADVICE[reason] }).map(([text, english]) => [
       `${text}:${reason}`,
-      [REASON_TEXTS[reason][text], GERMAN[reason][text]],
+      [english, GERMAN[reason][text as keyof ReasonText]],
     ]),
   ),
 ) as Readonly<Record<`${keyof ReasonText}:${FallbackReason}`, string[]>>;

@@ -28,7 +28,11 @@ export async function enforcedQuota({ quota = 0, usage = 0 }: StorageEstimate): 
     const opening = bucket.indexedDB.open(PROBE);
     opening.onupgradeneeded = () => opening.result.createObjectStore(PROBE);
     const database = await promisifyRequest(opening);
-    return usage + (await measureRoom(database).finally(() => database.close()));
+    try {
+      return usage + (await measureRoom(database));
+    } finally {
+      database.close();
+    }
   } catch {
     return undefined;
   } finally {

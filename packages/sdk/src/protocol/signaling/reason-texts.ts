@@ -89,7 +89,7 @@ export const REASON_ADVICE: Readonly<Record<FallbackReason, Omit<ReasonText, "la
   },
 };
 
-const LABELS: Readonly<Record<FallbackReason, string>> = {
+export const REASON_LABELS: Readonly<Record<FallbackReason, string>> = {
   alone: "Alone",
   "no-signaling": "No signaling server",
   "no-route": "No route to peers",
@@ -108,9 +108,10 @@ const LABELS: Readonly<Record<FallbackReason, string>> = {
 export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = /* @__PURE__ */ withLabels();
 
 function withLabels(): Record<FallbackReason, ReasonText> {
-  const reasons = Object.keys(REASON_ADVICE) as FallbackReason[];
-  const texts = reasons.map((reason) => [reason, { label: LABELS[reason], ...REASON_ADVICE[reason] }]);
-  return Object.fromEntries(texts);
+  const texts = {} as Record<FallbackReason, ReasonText>;
+  for (const reason of Object.keys(REASON_LABELS) as FallbackReason[])
+    texts[reason] = { label: REASON_LABELS[reason], ...REASON_ADVICE[reason] };
+  return texts;
 }
 
 /** The reasons that have bytes, the largest first. Those of a later release are left out. */
