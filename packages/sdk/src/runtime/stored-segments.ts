@@ -54,9 +54,9 @@ export class StoredSegments {
     return true;
   }
 
-  /** For each piece, whether it is here. */
+  /** For each piece, whether it is here. A full store may evict a segment while a peer reads it. */
   async present(pieces: readonly number[], names: readonly string[]): Promise<boolean[]> {
-    const { geometry, disk } = this.#parts;
+    const { geometry, disk, reads } = this.#parts;
     const resources = pieces.map((piece) => geometry.resourceOf(piece));
     const files = resources.map((resource) => geometry.resource(resource));
     const keys = new Map(
@@ -65,9 +65,10 @@ export class StoredSegments {
     const stored = await disk?.present([...keys.values(), ...names], true);
     const isStored = (key = "") => stored?.has(key) ?? false;
     for (const [resource, key] of keys) if (isStored(key)) this.#watched.set(resource, key);
+    const isHere = (key = "") => isStored(key) || reads.has(key);
     return resources.map(
       (resource, at) =>
-        this.#cached.has(files[at] as Resource) || isStored(keys.get(resource)) || isStored(names[at]),
+        this.#cached.has(files[at] as Resource) || isHere(keys.get(resource)) || isStored(names[at]),
     );
   }
 

@@ -9,7 +9,10 @@ function read(
   method: "getAll" | "getAllKeys",
 ): Promise<unknown> {
   return page.evaluate(`(async () => {
-    const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+    const done = (request) => new Promise((resolve, reject) => {
+      request.onsuccess = () => resolve(request.result);
+      request.onerror = () => reject(new Error(request.error));
+    });
     if (!(await indexedDB.databases()).some(({ name }) => name === "${database}")) return [];
     const database = await done(indexedDB.open("${database}"));
     const all = await done(database.transaction("pieces").objectStore("pieces").${method}());
