@@ -15,15 +15,13 @@ const PUBLIC_IPV4 =
 
 /** The candidates in a session description, or the one of a trickled line. */
 export function candidatesIn(text: string): CandidateLine[] {
-  return [...text.matchAll(CANDIDATE)].map(
-    ([, priority, address = "", port = "", type = "", related = ""]) => ({
-      priority: Number(priority),
-      address,
-      port,
-      type,
-      related,
-    }),
-  );
+  const lines: CandidateLine[] = [];
+  // No `matchAll`: this runs in event handlers, where an exception would reach the page.
+  for (let found = CANDIDATE.exec(text); found; found = CANDIDATE.exec(text)) {
+    const [, priority, address = "", port = "", type = "", related = ""] = found;
+    lines.push({ priority: Number(priority), address, port, type, related });
+  }
+  return lines;
 }
 
 export function isPublicIpv4(address: string): boolean {
