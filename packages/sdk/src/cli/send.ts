@@ -156,6 +156,13 @@ export function leftOutSentence({ skipped: { dotfiles, links } }: FileSource): s
 /** A receiver stays connected for several times as long after it has everything. */
 const CHECK_INTERVAL_MS = 100;
 
+/** Whether the last receiver has left without everything. It may also have come since `before`. */
+function hasReceiverLeft(before: ShareProgress, { state, peers, uploadedBytes }: ShareProgress): boolean {
+  if (peers.length > 0 || state === "stopped" || state === "failed") return false;
+  if (before.peers.length === 0) return uploadedBytes > before.uploadedBytes;
+  return before.peers.some(({ complete }) => complete < 1);
+}
+
 /** Reports files, progress, problems and each receiver that has everything. Returns a function that ends this. */
 function reportSending(share: SendingShare, output: Output, onReceived: () => void): () => void {
   const { totalBytes } = share.progress;
@@ -164,11 +171,12 @@ function reportSending(share: SendingShare, output: Output, onReceived: () => vo
     `Sending ${counted(share.files.length, "file")}, ${formatBytes(totalBytes)}. Press Ctrl-C to stop.`,
   );
   const completeReceivers = new Set<string>();
-  let wasSending = false;
-  const checkReceivers = ({ state, peers, uploadedBytes }: ShareProgress) => {
-    if (wasSending && peers.length === 0 && state !== "stopped" && state !== "failed")
+  let last = share.progress;
+  const checkReceivers = (progress: ShareProgress) => {
+    const { peers, uploadedBytes } = progress;
+    if (hasReceiverLeft(last, progress))
       output.print("The receiver left before it had everything. The link still works; press Ctrl-C to stop.");
-    wasSending = peers.some(({ complete }) => complete < 1);
+    last = progress;
     for (const { id, complete } of peers) {
       if (complete < 1 || completeReceivers.has(id)) continue;
       completeReceivers.add(id);
