@@ -87,7 +87,10 @@ for (const [browser, hosts] of casesOf(SETUPS))
       await until(page, `!video.seeking && ${BUFFERED_TO} > 14`);
       await page.close();
       // Chromium may go on to fill the gap, also without Rivulet. Its own requests are all alike, and have no end.
-      const requests = log.requests(file).map((one) => ({ ...essenceOf(one), bytes: undefined }));
+      const requests = await waitFor(
+        () => log.requests(file).map((one) => ({ ...essenceOf(one), bytes: undefined })),
+        { until: (seen) => seen.every(({ status }) => status !== 0) },
+      );
       const kinds = requests.map((one) => JSON.stringify({ ...one, range: one.range?.replace(/=\d+/, "=") }));
       return { first: requests.slice(0, 2), kinds: new Set(kinds) };
     };
