@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { loadManifestIndex, type UrlOptions } from "#sdk/client/manifest/manifest-index.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
-import { UrlHints } from "#sdk/site/hints.ts";
+import { hints, UrlHints } from "#sdk/site/hints.ts";
 import { forgetSaid } from "#test/support/forget-said.ts";
 import { BASE, bytesOf, manifestOf, sha256 } from "../../support/client/sample.ts";
 
@@ -50,4 +50,14 @@ test("an option that is set keeps its values", async (t) => {
 test("nothing is suggested for a listed URL, a small file, another name or another folder", async (t) => {
   const urls = ["a.mp4", "icon.png?v=1", "b.mp4?v=1", "a-2.mp4", "thumbs/a.mp4", "/ads/a.mp4", "data:,a.mp4"];
   assert.deepEqual(await linesFor(t, urls), []);
+});
+
+test("an exception in a hint does not reach the caller of the lookup", async (t) => {
+  const manifests = { listing: () => undefined, all: [{ manifest: await load() }] };
+  const hooks = hints.start?.({ parts: { options: {}, environment: { pageUrl: BASE } }, manifests } as never);
+  const missed = t.mock.method(UrlHints.prototype, "missed", () => {
+    throw new TypeError("matchAll is not a function");
+  });
+  assert.doesNotThrow(() => hooks?.onMissed?.(`${BASE}b.mp4`, false));
+  assert.equal(missed.mock.callCount(), 1);
 });

@@ -1,3 +1,4 @@
+import { attempt } from "../base/attempt.ts";
 import { KIB } from "../base/bytes.ts";
 import type { ManifestIndex } from "../client/manifest/manifest-index.ts";
 import type { Plugin } from "../client/plugin.ts";
@@ -24,7 +25,8 @@ export const hints: Plugin = {
     return {
       onMissed(url, mayBeMedia) {
         if (manifests.listing(url, mayBeMedia)) return;
-        for (const { manifest } of manifests.all) urlHints.missed(manifest, url, mayBeMedia);
+        // This runs inside the page's requests and observers, which a hint must not fail.
+        for (const { manifest } of manifests.all) attempt(() => urlHints.missed(manifest, url, mayBeMedia));
       },
     };
   },
