@@ -52,6 +52,7 @@ export class SimHost extends HostMetrics {
   /** For what runs in the page beside the engine. */
   onEvent: ((event: EngineEvent) => void) | undefined;
   onGrew: (() => void) | undefined;
+  onHeadroom: (() => void) | undefined;
   /** Returns true for an input that the page keeps from the engine. */
   intercept: ((input: Input) => boolean) | undefined;
 
@@ -164,6 +165,11 @@ export class SimHost extends HostMetrics {
       isScript,
     );
     return () => this.#world.origin.cancel(this, fetch);
+  }
+
+  /** See `SimTracker.announceAgain`. */
+  announceAgain(swarm: ContentId): void {
+    this.#world.tracker.announceAgain(this.peer, swarm);
   }
 
   /** A growing content has further resources. */

@@ -109,16 +109,26 @@ export class SimTracker {
     if (!member?.up) return;
     this.announces++;
     const { host, nat } = member;
+    const slowOrigin = host.bandwidth.headroom.blamesOrigin;
     if (this.options.isExact) member.nat = natKindOf(host.nat);
     this.#queue.after(2 * this.options.latencyMs, () => {
       if (this.#members.get(peer) !== member || this.#hasVanished) return;
       const who = { peer, address: host.link.site?.address ?? "", group: member.network, isSuperPeer: false };
-      const result = this.#directory.announce(who, { content, ...options, nat }, this.#queue.now);
+      const result = this.#directory.announce(who, { content, ...options, nat, slowOrigin }, this.#queue.now);
       this.#respond(host, content, result.outcome === "listed" ? result : { peers: [], members: 1 });
     });
   }
 
-  #respond(host: SimHost, content: ContentId, { peers, members, siteGroup }: Listing): void {
+  /** Repeats a page's announces. Without an engine it announces only this swarm, and is listed to nobody. */
+  announceAgain(peer: PeerId, swarm: ContentId): void {
+    const announced = this.#members.get(peer)?.announced;
+    if (!announced?.size) return this.announce(peer, swarm, { want: 0, complete: false, free: 0 });
+    for (const [content, options] of announced) this.announce(peer, content, options);
+  }
+
+  #respond(host: SimHost, content: ContentId, { peers, members, siteGroup, originFull }: Listing): void {
+    host.bandwidth.headroom.isOriginFull = originFull;
+    host.onHeadroom?.();
     if (host.link.site) host.input({ type: "site-group", name: siteGroup });
     host.input({
       type: "candidates",

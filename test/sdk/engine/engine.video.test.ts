@@ -29,14 +29,10 @@ function lists(stage: Stage, candidates: Candidate[], members = 1000) {
   return stage.input({ type: "candidates", content, candidates, members, intervalMs: 120 * second });
 }
 
-function requests(
-  stage: Stage,
-  segment: number,
-  { track = 7, firstByteMs = 8 * second, bytesPerSecond = 5e6 } = {},
-) {
+function requests(stage: Stage, segment: number, { track = 7, firstByteMs = 8 * second } = {}) {
   return [
     ...stage.want({ content, resource: segment, end: PIECES * CHUNK, playing: true }, { firstByteMs }),
-    ...stage.input({ type: "playing", content, playing: { track, segment }, bytesPerSecond }),
+    ...stage.input({ type: "playing", content, playing: { track, segment } }),
   ];
 }
 
@@ -197,28 +193,6 @@ test("uploads wait while the origin sends a segment that has no time to spare, e
   const [fetch] = of(stage.want(segment, { firstByteMs: -100, minBytesPerSecond: 500_000 }), "fetch-origin");
   assert.deepEqual([...upload(), ...of(stage.wait(second), "read")], []);
   assert.equal(of(stage.originBrings(fetch?.fetch ?? 0, [8, 9, 10, 11], VIDEO), "read").length, 1);
-});
-
-test("a viewer of low-latency parts neither uploads nor prefetches on a slow connection, except in a site group", () => {
-  const shares = (bytesPerSecond: number, partBytes?: number, group?: string) => {
-    const stage = new Stage();
-    stage.input({ type: "tracker", tracker: { state: "up" } });
-    stage.add(VIDEO, [0]);
-    stage.input({ type: "site-group", name: group });
-    stage.input({ type: "playing", content, playing: { track: 7 }, bytesPerSecond, partBytes });
-    stage.meet(A, { content: VIDEO, wants: true });
-    stage.meet(B, { content: VIDEO, have: [4] });
-    const prefetch = stage.input({ type: "prefetch", content, runs: [{ first: 4, count: 1 }] });
-    const request = { type: "request", handle: 1, request: 1, piece: 0, offset: 0, length: 16_384 } as const;
-    const effects = [...prefetch, ...stage.wait(100), ...stage.receives(A, request)];
-    return { uploads: of(effects, "read").length > 0, prefetches: sent(effects, "request").length > 0 };
-  };
-  const both = { uploads: true, prefetches: true };
-  assert.deepEqual(shares(500_000, 75_000), { uploads: false, prefetches: false });
-  assert.deepEqual(shares(700_000, 75_000), both);
-  assert.deepEqual(shares(500_000), both);
-  assert.deepEqual(shares(500_000, 25_000), both, "parts too small to measure more");
-  assert.deepEqual(shares(500_000, 75_000, "office"), both);
 });
 
 test("an overdue segment spares a full origin while a peer sends, but not for a silent peer or without end", () => {

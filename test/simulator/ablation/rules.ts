@@ -216,6 +216,14 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "rush",
     ],
     "connect-first": [SEGMENT_DEADLINE, "«segment.count < JOINING_SEGMENTS»", "false", "rush"],
+    "origin-first-behind-ramp": [
+      SEGMENT_DEADLINE,
+      "(«isBehindRamp(segment)» &&",
+      "false",
+      "vod",
+      "vod-audience",
+      "slow-vod",
+    ],
     "large-audience-waits": [SEGMENT_DEADLINE, 'Ms: «audience.size === "small"»', "true", "rush"],
     "no-floor-in-rush": [SEGMENT_DEADLINE, "«watchedMs < RUSH_MS»", "false", "rush"],
     "await-expecting": [SEGMENT_DEADLINE, "«MAX_TURNS_MS»,", "0", "rush"],
@@ -224,7 +232,8 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
   BandwidthEstimate: {
     "count-peers": [SWARM_BANDWIDTH, "«this.isSharing(now)» ?", "false", "event"],
     "count-uploads": [SWARM_BANDWIDTH, "«this.#uploads.bytesPerSecond»", "0", "event"],
-    "swarm-headroom": [SWARM_BANDWIDTH, "«HEADROOM» * this", "1", "event", "lossy-event"],
+    "swarm-headroom": [SWARM_BANDWIDTH, "«HEADROOM» * rate", "1", "event", "lossy-event"],
+    "retry-peers": [SWARM_BANDWIDTH, "«isStale» ?", "false", "event", "starved-event"],
     "late-ceiling": [SWARM_BANDWIDTH, "if («isLate») return", "false", "starved-event"],
     "ceiling-backoff": [SWARM_BANDWIDTH, "«BACKOFF» * doublingMs", "1", "starved-event"],
     "ignore-short-ranges": [
@@ -236,7 +245,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "count-whole-downlink": [
       "../client/bandwidth/bandwidth-estimator.ts",
-      ", «this.originAlone», swarm",
+      ", «this.originAlone», undisturbed",
       "0",
       "hd-mixed",
     ],
@@ -290,12 +299,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "«this.#peak * 2 ** (-elapsedMs / PEAK_HALF_LIFE_MS)»",
       "0",
       "evening",
-    ],
-    "spare-link-for-parts": [
-      "handlers/video.ts",
-      "«slowLink.isTooSlowForParts(partBytes)»",
-      "false",
-      "low-latency",
     ],
     "playback-first": [
       "handlers/uploads.ts",

@@ -5,6 +5,7 @@ import { MBIT } from "../scenarios.ts";
 import { HD_KBIT, ladderOf } from "../video/playlist.ts";
 import type { Span } from "./measure.ts";
 import type { Programme, ShowPlan } from "./show.ts";
+import type { Trace, TraceKind } from "./traces.ts";
 import { internetViewer, stayingVisits, type Viewer } from "./viewers.ts";
 
 /** What may differ from the usual event; see README.md. The other video scenarios take `kbit` too. */
@@ -26,6 +27,10 @@ export interface EventSettings {
   readonly returningPercent?: number | undefined;
   /** Whether the Wi-Fi of `evening` fades. */
   readonly fades?: "on" | "off" | undefined;
+  /** The downlinks of `traces`: recorded ones, or the kind that it generates. By default, all kinds in turn. */
+  readonly traces?: readonly Trace[] | undefined;
+  readonly links?: TraceKind | undefined;
+  readonly video?: "live" | "vod" | undefined;
 }
 
 /** The ladder of the browser runs with a full origin. */

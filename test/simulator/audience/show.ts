@@ -13,7 +13,8 @@ import { type Ladder, type Playlist, Recording, segmentBytes } from "../video/pl
 import { ServicePlaylist } from "../video/service-playlist.ts";
 import { World, type WorldOptions } from "../world.ts";
 import { OriginBytes } from "./origin-bytes.ts";
-import type { Visit } from "./viewers.ts";
+import type { Trace } from "./traces.ts";
+import { DOWN_PER_TRACED_UP, type Visit } from "./viewers.ts";
 
 export type Programme =
   | ({ readonly type: "live" } & BroadcastOptions)
@@ -65,6 +66,8 @@ export const ENGINE_BYTES = 175_000;
 /** Round trips and CPU time until loaded scripts run. Assumed. */
 const SCRIPT_START_MS = 400;
 const FADED_SHARE = 1 / 10;
+/** A packet that starts at a rate of zero would never arrive. */
+const MIN_TRACE_KBIT = 50;
 /** The signaling server's default. */
 const RANDOM_SHARE = 0.3;
 
@@ -155,6 +158,7 @@ export class Show {
     const { scripts, hasPeers } = this.#plan;
     const host = this.world.join(visit.viewer.host);
     this.#fade(host, visit);
+    if (visit.viewer.trace) this.#follow(host, visit.viewer.trace, 0);
     if (!scripts) return this.#play(visit, host, {});
     const loadEngine = hasPeers ? (then: () => void) => this.#loadScript(host, ENGINE_BYTES, then) : null;
     const bytes = PLAYER_BYTES + (hasPeers ? TAG_BYTES : 0);
@@ -174,6 +178,13 @@ export class Show {
       scaleAt(from, FADED_SHARE);
       scaleAt(to, 1);
     }
+  }
+
+  #follow(host: SimHost, trace: Trace, at: number): void {
+    const { downlink, uplink } = host.link;
+    downlink.bytesPerSecond = (Math.max(MIN_TRACE_KBIT, trace[at % trace.length] ?? 0) * MBIT) / 1000;
+    uplink.bytesPerSecond = downlink.bytesPerSecond / DOWN_PER_TRACED_UP;
+    if (!host.hasLeft) this.world.queue.after(second, () => this.#follow(host, trace, at + 1));
   }
 
   #loadScript(host: SimHost, bytes: number, then: () => void): void {

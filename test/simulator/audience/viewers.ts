@@ -4,6 +4,7 @@ import type { HostOptions } from "../host-options.ts";
 import type { Nat } from "../nat.ts";
 import { link } from "../scenarios.ts";
 import type { PlayerOptions } from "../video/player.ts";
+import type { Trace } from "./traces.ts";
 
 /* Who watches. README.md gives the source of each number. */
 
@@ -11,7 +12,12 @@ export interface Viewer extends Pick<PlayerOptions, "maxRendition" | "shares" | 
   readonly host: Partial<HostOptions>;
   /** The intervals in which its Wi-Fi has a tenth of its rate, ms. */
   readonly fades?: readonly (readonly [number, number])[];
+  /** Its downlink follows this from when it joins, and starts over at the end. */
+  readonly trace?: Trace | undefined;
 }
+
+/** No trace has an uplink, so it is assumed. */
+export const DOWN_PER_TRACED_UP = 5;
 
 /** A viewer's stay in the simulated time. */
 export interface Visit {

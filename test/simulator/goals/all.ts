@@ -6,11 +6,13 @@ import { EVENT_GOALS } from "./events.ts";
 import type { GoalWorld } from "./goal-world.ts";
 import { OVERLAY_GOALS } from "./overlays.ts";
 import { SPELL_GOALS } from "./spells.ts";
+import { TRACE_GOALS } from "./traces.ts";
 import { VERDICT_GOALS } from "./verdicts.ts";
 
 export const GOAL_WORLDS: readonly GoalWorld[] = [
   ...EVENT_GOALS,
   ...SPELL_GOALS,
+  ...TRACE_GOALS,
   ...AUDIENCE_GOALS,
   ...CATALOGUE_GOALS,
   ...DOWNLOAD_GOALS,

@@ -15,11 +15,13 @@ import { office } from "./office.ts";
 import { poison } from "./poison.ts";
 import { room } from "./room.ts";
 import { search } from "./search.ts";
+import { traces } from "./traces.ts";
 
 /** Every scenario, in the order of the list. */
 export const SCENARIOS: readonly Scenario[] = [
   event,
   evening,
+  traces,
   few,
   audienceIdeal,
   audience,

@@ -1,6 +1,7 @@
 import { parseArgs } from "node:util";
 import { rulesNamed } from "../ablation/rules.ts";
 import type { EventSettings } from "../audience/event-world.ts";
+import { readTraces, TRACE_KINDS } from "../audience/traces.ts";
 import { PAIRS_BY_NAT } from "../audience/worlds.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -41,6 +42,9 @@ export function readArguments(
         segment: { type: "string" },
         minutes: { type: "string" },
         fades: { type: "string" },
+        traces: { type: "string" },
+        links: { type: "string" },
+        video: { type: "string" },
         watched: { type: "string" },
         quota: { type: "string" },
         returning: { type: "string" },
@@ -66,6 +70,9 @@ export function readArguments(
       hashes: oneOf("hashes", values.hashes, ["service", "manifest"]),
       scripts: oneOf("scripts", values.scripts, ["cdn", "origin"]),
       fades: oneOf("fades", values.fades, ["on", "off"]),
+      traces: values.traces === undefined ? undefined : readTraces(values.traces),
+      links: oneOf("links", values.links, TRACE_KINDS),
+      video: oneOf("video", values.video, ["live", "vod"]),
       watched: oneOf("watched", values.watched, ["on", "off"]),
       quotaMib: amount("quota"),
       returningPercent:

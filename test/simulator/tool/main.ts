@@ -21,6 +21,7 @@ else if ("problem" in options) {
   console.log(`The video scenarios take a ladder, such as --kbit 800,2500,5000.
 event, evening and few also take --up MBIT, --segment SECONDS and --seconds N. event takes --origin MBIT,
   --homes city|continent|far|mixed, --hashes service|manifest and --scripts cdn|origin. evening takes --fades on|off.
+traces takes --traces FILE or --links slow|bursty|step, and --video live|vod, --segment SECONDS and --seconds N.
 catalogue takes --minutes N, the length of its titles, --seconds N, the time that counts, --watched on|off,
   --quota MIB and --returning PERCENT.
 npm run sim -- goals [NAME…] runs worlds of fixed sizes, and fails if one misses a goal. Its --help lists them.

@@ -111,6 +111,8 @@ export class SimPlayer {
   #engineLoadMs = 0;
   readonly #waiting: (() => void)[] = [];
   #isStopped = false;
+  /** It plays as without Rivulet; see `Headroom`. */
+  #isLow = false;
   /** When playback reaches the end of the buffer; undefined before it starts. */
   #emptyAt: number | undefined;
 
@@ -130,6 +132,11 @@ export class SimPlayer {
       this.#rendition = options.resumes.rendition;
       this.#emptyAt = queue.now + options.resumes.bufferMs;
     }
+    if (options.loadEngine !== null) {
+      host.bandwidth.onHeadroom = (isAnnounceDue) => this.#onHeadroom(isAnnounceDue);
+      host.onHeadroom = () => this.#onHeadroom(false);
+    }
+    if (options.loadEngine) this.#onHeadroom(true);
     if (options.loadEngine === undefined) this.#startEngine();
     else queue.after(LAZY_START_MS, () => this.#loadEngine());
     this.#loadWhenDue();
@@ -144,7 +151,7 @@ export class SimPlayer {
   }
 
   get uploads(): boolean {
-    return this.#options.shares && this.#engine === "running";
+    return this.#options.shares && this.#engine === "running" && !this.#isLow;
   }
 
   /** It is loading what its playlist had when it joined, or has no engine yet. */
@@ -215,8 +222,10 @@ export class SimPlayer {
       if (hasBegun) return;
       hasBegun = true;
       if (this.#engine !== "running") return this.#loadUnlisted(segment);
-      this.#playlist.lookUp(segment, dueInMs(), (resource) => {
-        if (resource === undefined) this.#loadUnlisted(segment);
+      const isLow = this.#isLow;
+      if (isLow && this.#playlist.newest !== undefined) return this.#loadUnlisted(segment);
+      this.#playlist.lookUp(segment, isLow ? 0 : dueInMs(), (resource) => {
+        if (resource === undefined || (isLow && !this.#has(resource))) this.#loadUnlisted(segment);
         else this.#load(resource, dueInMs(), targetMs);
       });
     };
@@ -244,7 +253,7 @@ export class SimPlayer {
 
   #loadEngine(): void {
     this.#mayLoadEngine = true;
-    if (this.#engine !== "absent" || !this.#hasPeer || !this.#options.loadEngine) return;
+    if (this.#engine !== "absent" || !this.#hasPeer || this.#isLow || !this.#options.loadEngine) return;
     this.#engine = "loading";
     this.#options.loadEngine(() => this.#startEngine());
   }
@@ -253,11 +262,41 @@ export class SimPlayer {
     const { host } = this;
     const { content, stored, swarms } = this.#playlist;
     this.#engine = "running";
-    if (!this.#options.shares) host.input({ type: "upload-allowed", allowed: false });
+    if (!this.uploads) host.input({ type: "upload-allowed", allowed: false });
     host.add(content, stored);
     if (swarms) host.input({ type: "meet", content: content.content, swarms });
     host.onGrew = () => this.#prefetch();
     for (const then of this.#waiting.splice(0)) then();
+  }
+
+  #onHeadroom(isAnnounceDue: boolean): void {
+    const { host } = this;
+    const { content, swarms } = this.#playlist;
+    const { isLow } = host.bandwidth.headroom;
+    if (isAnnounceDue) host.announceAgain(swarms?.[0] ?? content.content);
+    if (isLow === this.#isLow) return;
+    this.#isLow = isLow;
+    if (this.#engine === "running") {
+      host.input({ type: "upload-allowed", allowed: this.uploads });
+      this.#prefetch();
+    } else if (this.#mayLoadEngine) this.#loadEngine();
+  }
+
+  #has(resource: number): boolean {
+    const { content, geometry } = this.#playlist.content;
+    const { first, count } = geometry.piecesOf(resource);
+    const stored = this.host.stored(content);
+    return Array.from({ length: count }, (_, at) => first + at).every((piece) => stored.has(piece));
+  }
+
+  /** What an adapter says of any segment. */
+  get #stream(): { readonly durationMs: number; readonly topBitrate: number } {
+    const { segmentMs, bytesPerSecond } = this.#playlist.ladder;
+    return { durationMs: segmentMs, topBitrate: 8 * (bytesPerSecond[this.#top] as number) };
+  }
+
+  get #top(): number {
+    return Math.min(this.#options.maxRendition, this.#playlist.ladder.bytesPerSecond.length - 1);
   }
 
   /** The page's own request. */
@@ -270,6 +309,8 @@ export class SimPlayer {
     const before = this.host.originBytes;
     const abort = this.host.fetchPlainly(bytes, () => {
       if (this.#options.sharesOrigin) this.#engineLoadMs = engineLoadMs(bytes, this.#queue.now - since);
+      if (this.#options.loadEngine !== null)
+        this.host.bandwidth.segmentEnded({ ...this.#stream, dueInMs: this.bufferMs, lengthBytes: bytes });
       if (this.#engine === "running") keep();
       else this.#waiting.push(keep);
       this.#append(bytes);
@@ -286,7 +327,7 @@ export class SimPlayer {
     const partMs = segmentMs < second ? segmentMs : undefined;
     const { facts, took } = this.#history.next(
       host.bandwidth.origin,
-      { dueInMs, lengthBytes, live: content.geometry.isBroadcast, partMs, durationMs: segmentMs, targetMs },
+      { dueInMs, lengthBytes, live: content.geometry.isBroadcast, partMs, ...this.#stream, targetMs },
       host.now,
     );
     const onDone = (ms: number) => {
@@ -303,10 +344,7 @@ export class SimPlayer {
     });
     const segment = { resource, start: 0, end: lengthBytes };
     const playing = this.#track.requested(segment, host.now);
-    const bytesPerSecond = host.bandwidth.estimate?.bytesPerSecond;
-    const partBytes = partMs && lengthBytes;
-    if (playing)
-      host.input({ type: "playing", content: content.content, playing, bytesPerSecond, partBytes });
+    if (playing) host.input({ type: "playing", content: content.content, playing });
     this.#predictor.requested(segment);
     this.#prefetch();
   }
@@ -337,8 +375,7 @@ export class SimPlayer {
     totals.loadedBytes += bytes;
     totals.loadedSegments++;
     totals.loadedMs += segmentMs;
-    const top = Math.min(this.#options.maxRendition, this.#playlist.ladder.bytesPerSecond.length - 1);
-    if (this.#rendition === top) totals.topMs += segmentMs;
+    if (this.#rendition === this.#top) totals.topMs += segmentMs;
     this.renditions.push(this.#rendition);
     this.#options.onLoaded?.({ rendition: this.#rendition, index: this.next });
     this.next++;
@@ -365,6 +402,7 @@ export class SimPlayer {
   #prefetch(): void {
     const { content } = this.#playlist.content;
     const { shares, prefetches = shares } = this.#options;
-    if (prefetches) this.host.input({ type: "prefetch", content, runs: this.#predictor.runs });
+    const runs = this.#isLow ? [] : this.#predictor.runs;
+    if (prefetches) this.host.input({ type: "prefetch", content, runs });
   }
 }

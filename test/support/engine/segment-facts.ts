@@ -21,6 +21,7 @@ export function segmentFacts(facts: Partial<SegmentFacts>): SegmentFacts {
     origin: undefined,
     aloneMs: 0,
     peersMs: Number.POSITIVE_INFINITY,
+    isOriginFull: false,
     isSharing: false,
     discoveryTimeoutMs: 2500,
     assumedBytesPerSecond: undefined,

@@ -36,6 +36,8 @@ export interface PlainGet {
   readonly caller?: Caller | undefined;
   readonly isRest?: boolean;
   readonly rates?: FileRates;
+  /** Unless the store has all of it, the player loads it itself. */
+  readonly isStoreOnly?: boolean;
 }
 
 /** Whether the option `authHeaders` names a header, which is in lower case. */

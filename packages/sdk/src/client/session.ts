@@ -4,6 +4,7 @@ import { watchPageEnd } from "../platform/page-lifecycle.ts";
 import { performInPage, trackerInputs } from "../runtime/engine-runner.ts";
 import type { RunningEngine } from "../runtime/running-engine.ts";
 import { BandwidthEstimator } from "./bandwidth/bandwidth-estimator.ts";
+import { HeadroomWatch } from "./bandwidth/headroom-watch.ts";
 import { OriginCapacity } from "./bandwidth/origin-capacity.ts";
 import { connectTimeoutMs, manifestTimeoutMs, minDiscoveryStepMs, superPeerTimeoutMs } from "./deadlines.ts";
 import { isSegment, type PlainGet } from "./http.ts";
@@ -16,7 +17,7 @@ import type { PluginHost } from "./plugin-host.ts";
 import { type Sharing, sharingOf } from "./policy/sharing.ts";
 import { SignalingTimeoutWatch } from "./reachability/unreachable.ts";
 import { OpenStreams } from "./responses/response.ts";
-import type { Line, LoadedSegment, Playback } from "./segments/playback.ts";
+import { isVideoSegment, type Line, type LoadedSegment, type Playback } from "./segments/playback.ts";
 import type { SessionParts } from "./session-parts.ts";
 import { afterSetup, waitForSetup } from "./setup-wait.ts";
 import { OriginLedger } from "./stats/ledger.ts";
@@ -41,6 +42,9 @@ export class Session implements PluginSession {
   readonly ledger: OriginLedger;
   readonly #plugins: PluginHost;
   readonly #estimator: BandwidthEstimator;
+  readonly #headroom: HeadroomWatch;
+  /** See `Line.isDirect`. */
+  #isDirect = false;
   readonly #stopWatching: () => void;
   #closing: Promise<void> | undefined;
 
@@ -82,6 +86,9 @@ export class Session implements PluginSession {
       if (speed.trustedMs > 0) stored?.write(speed.bytesPerSecond);
     });
     this.#estimator = new BandwidthEstimator(now, capacity);
+    this.#headroom = new HeadroomWatch(this.#estimator.headroom, parts);
+    this.#estimator.onHeadroom = (isAnnounceDue) => this.#headroom.played(isAnnounceDue);
+    hooks.push(this.#headroom);
     const streams = new OpenStreams();
     const shared = {
       ...parts,
@@ -136,6 +143,25 @@ export class Session implements PluginSession {
 
   /** See `OpenManifest.fetch`. A manifest that may list the URL and is still loading gets as long as the first one did. */
   async fetch(request: PlainGet): Promise<Response | undefined> {
+    const { playback } = request;
+    if (!playback || !isSegment(request)) return this.#fetch(request);
+    this.#headroom.played();
+    const { isBandwidthLow } = this.parts.conditions;
+    // Without bandwidth to spare, only the store is of use. Looking up a live segment would cost a request.
+    const response = !isBandwidthLow
+      ? await this.#fetch(request)
+      : playback.live
+        ? undefined
+        : await this.#fetch({
+            ...request,
+            playback: afterSetup(playback, playback.dueInMs),
+            isStoreOnly: true,
+          });
+    if (isVideoSegment(playback)) this.#isDirect = isBandwidthLow && !response;
+    return response;
+  }
+
+  async #fetch(request: PlainGet): Promise<Response | undefined> {
     const { environment, debug } = this.parts;
     const { url, signal } = request;
     let { playback } = request;
@@ -152,9 +178,12 @@ export class Session implements PluginSession {
 
   /** See `Rivulet.keep`. */
   async keep(segment: LoadedSegment): Promise<void> {
-    this.#played(segment.playback?.playlist, segment.url);
-    if (segment.timing && !segment.hashed)
-      this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
+    const { playback, timing, bytes } = segment;
+    this.#played(playback?.playlist, segment.url);
+    if (timing && !segment.hashed) {
+      this.#estimator.originLoaded(bytes.byteLength, timing);
+      if (playback) this.#estimator.segmentEnded({ ...playback, lengthBytes: bytes.byteLength });
+    }
     await this.segments.keep(segment);
     if (!segment.isCounted) await this.ledger.counted();
   }
@@ -171,7 +200,9 @@ export class Session implements PluginSession {
 
   /** The bandwidth estimate; a default while all bytes have come from the store. */
   get bandwidth(): Line | undefined {
-    return this.#estimator.estimate ?? (this.parts.account.totals.storeBytes ? DEFAULT_BANDWIDTH : undefined);
+    const { estimate } = this.#estimator;
+    if (estimate && this.#isDirect) return { ...estimate, hasPeers: false, isDirect: true };
+    return estimate ?? (this.parts.account.totals.storeBytes ? DEFAULT_BANDWIDTH : undefined);
   }
 
   /** Whether any peer is connected or being dialled; undefined while that is unknown. */
@@ -230,7 +261,7 @@ export class Session implements PluginSession {
     if (video) for (const hook of this.hooks) hook.onVideo?.(video, url);
   }
 
-  /** Listens to the signaling server and the page. The function that it returns stops that. */
+  /** Listens to the signaling server, the sharing limit and the page. The function that it returns stops that. */
   #watch(): () => void {
     const { emitter, problem, offer, discovery, trackerGraceMs } = this.parts;
     const { input, connections } = this.engine;
@@ -248,12 +279,16 @@ export class Session implements PluginSession {
         timeoutMs: trackerGraceMs,
       }),
     );
+    const unwatchLimit = this.parts.conditions.onChange(() => {
+      for (const open of this.contents.all) open.prefetch();
+    });
     const unwatchPage = watchPageEnd({
       onEnd: () => connections.leave(),
       onHidden: () => void this.engine.flush(),
     });
     return () => {
       timeoutWatch.close();
+      unwatchLimit();
       unwatchPage();
     };
   }

@@ -50,6 +50,8 @@ export interface WaitingPresence {
   readonly swarms: ReadonlyMap<unknown, number>;
   offered: ReadonlySet<ContentId> | undefined;
   readonly seeds: boolean;
+  /** The `rivulet.js` of earlier releases has none. */
+  readonly headroom?: { readonly isLow: boolean };
   readonly isPending: boolean;
   send(message: ClientMessage): void;
   on(name: "change" | "closing" | "offer", listener: () => void): () => void;

@@ -61,9 +61,6 @@ export type Input =
       readonly type: "playing";
       readonly content: ContentId;
       readonly playing: Playing;
-      readonly bytesPerSecond?: number | undefined;
-      /** The segment's size, if it is a low-latency part. */
-      readonly partBytes?: number | undefined;
     }
   /** Files of the next page, to fetch with peers' spare capacity while nothing else is missing. Replaces the previous list. */
   | { readonly type: "background"; readonly content: ContentId; readonly runs: readonly PieceRun[] }
@@ -405,6 +402,8 @@ export interface Announcement {
   readonly playing?: Playing;
   /** Set on the way to the tracker, once the page knows it. */
   readonly nat?: NatKind;
+  /** Likewise; see `AnnounceMessage.slowOrigin`. */
+  readonly slowOrigin?: boolean;
 }
 
 /** One message of a signaling exchange: an SDP offer or answer, an ICE candidate, or `{ type: "refuse" }`. */

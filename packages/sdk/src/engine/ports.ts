@@ -77,6 +77,8 @@ export interface TrackerEvents {
   onPolicy?(policy: SitePolicy): void;
   /** The peer's site group. Comes before each `onPeers` from the signaling server, changed or not. */
   onSiteGroup?(name: string | undefined): void;
+  /** See `PeersMessage.originFull`. It comes as `onSiteGroup` does. */
+  onOriginFull?(isFull: boolean): void;
   onVouched?(vouched: VouchedMessage): void;
   onUp(): void;
   onDown(): void;

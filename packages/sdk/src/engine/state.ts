@@ -16,7 +16,6 @@ import { CreditThenReciprocity, type FreeRiderPolicy, RelayedPieces } from "./pe
 import type { LocalFiles } from "./peers/local-files.ts";
 import type { Peer } from "./peers/peer.ts";
 import type { RequestedChunk } from "./peers/request-pipeline.ts";
-import { SlowLink } from "./peers/slow-link.ts";
 import { UplinkEstimate } from "./peers/uplink.ts";
 import { ContributorsFirst, type UploadScheduler } from "./peers/upload-queue.ts";
 import { Announcer } from "./swarm/announcer.ts";
@@ -95,15 +94,10 @@ export interface EngineState {
   readonly relayed: RelayedPieces;
   readonly compressibility: Compressibility;
   readonly uplink: UplinkEstimate;
-  readonly slowLink: SlowLink;
   readonly bucket: TokenBucket;
-  /** What the page allows, and whether we do upload. */
-  mayUpload: boolean;
   uploadAllowed: boolean;
   /** The option `uploadBytesPerSecond`, or the page's lower limit. */
   uploadBytesPerSecond: number;
-  /** We play a video over a link that has no capacity to spare. */
-  isLinkSlow: boolean;
   peersAllowed: boolean;
   siteGroup: SiteGroupState;
   /** How much may still be uploaded before `maxUploadBytes` is reached. */
@@ -273,12 +267,9 @@ export function initialState(parts: EngineParts): EngineState {
     relayed: new RelayedPieces(),
     compressibility: new Compressibility(),
     uplink: new UplinkEstimate(options.uplinkFreeBytesPerSecond),
-    slowLink: new SlowLink(),
     bucket,
-    mayUpload: true,
     uploadAllowed: true,
     uploadBytesPerSecond: options.uploadBytesPerSecond,
-    isLinkSlow: false,
     peersAllowed: true,
     siteGroup: {},
     uploadLeftBytes: options.maxUploadBytes,

@@ -44,6 +44,8 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   readonly #woken = deferred();
   /** A player has so much buffered that loading the engine does not stall it. */
   readonly #ahead = deferred();
+  /** The page has wanted its engine, and then found no bandwidth for it. */
+  readonly #rested = deferred();
   /** How long that would take the segments' origin. */
   #engineLoadMs = 0;
   /** Rejects where the browser or the options let the page share nothing. */
@@ -132,6 +134,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       if (!(await this.#wantsEngine(waitMs / 2))) return false;
       if (!this.wokenAt && !(await resultWithin(timeoutAt - performance.now(), this.#firstFrame())))
         return false;
+      if (!this.isWanted) return false;
     }
     // A cost that both groups pay would not show in the verdict.
     if (this.waiting?.presence.group === "control") return false;
@@ -159,9 +162,12 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       this.countSegment(url, bytes.byteLength, details);
       return;
     }
+    const { playback, timing } = details;
+    if (playback && timing && !this.wokenAt)
+      this.waiting?.presence.measured({ ...playback, lengthBytes: bytes.byteLength }, timing.bodyMs);
     // Scripts from another host take nothing from a full origin, and only the engine can relieve that.
     if (this.scriptUrl?.startsWith(`${parseUrl(url, "")?.origin}/`))
-      this.#engineLoadMs = engineLoadMs(bytes.byteLength, details.timing?.bodyMs ?? 0);
+      this.#engineLoadMs = engineLoadMs(bytes.byteLength, timing?.bodyMs ?? 0);
     this.count("too-early", this.held.add(url, bytes, details, this.#spill));
     this.onHeld?.();
     for (const plugin of this.plugins) plugin.onHeld?.();
@@ -264,12 +270,22 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   #wait(): void {
     const wake = () => this.#wakeAfterFirstFrame();
     const explain = (obstacle: Obstacle) => this.explain(obstacle);
+    const rest = () => {
+      if (this.wokenAt) return;
+      this.isWanted = false;
+      this.#rested.resolve();
+    };
     const mayConnect = Promise.all([this.#checked, this.#begun.promise]);
-    const waiting = new WaitingPage(this.options, { wake, explain }, { mayConnect, site: this.waitingSite });
+    const waiting = new WaitingPage(
+      this.options,
+      { wake, rest, explain },
+      { mayConnect, site: this.waitingSite },
+    );
     this.waiting = waiting;
     const startPlugin = async (name: "waiting-reports" | "watched") => {
       await this.#begun.promise;
       await this.#firstFrame();
+      if (this.isWanted) await this.#rested.promise;
       if (this.isWanted || waiting.isStopped) return;
       const { start } = await this.scripts.load(name);
       if (!this.isWanted && !waiting.isStopped) this.plugins.push(start(this, waiting));
@@ -284,7 +300,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   #wakeAfterFirstFrame(): void {
     this.isWanted = true;
-    void this.#firstFrame().then(() => this.wake());
+    void this.#firstFrame().then(() => this.isWanted && this.wake());
   }
 
   /** Resolves when further scripts delay no video's start, and no player's next segment. */

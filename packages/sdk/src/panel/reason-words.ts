@@ -80,6 +80,11 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
     advice:
       "mode der Gruppe im Signaling-Server prüfen; download-only braucht einen Seeder oder downloadFrom.",
   },
+  "low-bandwidth": {
+    label: "Langsame Verbindung",
+    why: "Der Zuschauer hatte keine Bandbreite für Peers übrig.",
+    advice: "Kein Fehler. Mit einer niedrigeren höchsten Qualitätsstufe teilen mehr Zuschauer.",
+  },
 };
 
 /** The panel's words for each reason, such as `why:alone`, in English and German. */

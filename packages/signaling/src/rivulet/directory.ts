@@ -44,6 +44,7 @@ export interface Listing {
   readonly members: number;
   /** The name of its site group, or `ADDRESS_GROUP` for that of its address. */
   readonly siteGroup?: string;
+  readonly originFull?: true;
 }
 
 type AnnounceResult =
@@ -106,7 +107,7 @@ export class Directory {
   /** Joins a swarm or updates a member, and chooses peers for the response. */
   announce(announcer: Announcer, message: Omit<AnnounceMessage, "type">, now: number): AnnounceResult {
     const { peer, address, group, isSuperPeer, isSeeder, gate } = announcer;
-    const { content, want, complete, have, free, title, nat, playing } = message;
+    const { content, want, complete, have, free, title, nat, playing, slowOrigin } = message;
     const isPassive = message.watched === true && want === 0;
     const refusal = this.#admit(announcer, message, isPassive);
     if (refusal) return { outcome: "refused", ...refusal };
@@ -135,6 +136,7 @@ export class Directory {
       isFull: free === 0,
       nat,
       playing,
+      blamesOrigin: slowOrigin ?? known?.blamesOrigin,
       gate,
       want: Math.min(want, this.#limits.maxPeersPerReply),
       told: "open",
@@ -142,6 +144,7 @@ export class Directory {
       positionInGroup: 0,
     };
     this.#put(content, swarm, member);
+    if (!known && !isPassive) swarm.origin.joined(now);
     if (!wasHere) this.#contentsOf.add(peer, content);
     if (!known || hasNews(known, member)) this.#publish(content, member, now);
     this.#groupByAddress(swarm, member, now);
@@ -252,7 +255,23 @@ export class Directory {
       ...(playsFor(other, member) && { plays: true }),
     }));
     const name = isAddressGroup(siteGroup) ? ADDRESS_GROUP : siteGroup;
-    return { peers, members: swarm.sizeFor(member), ...(name !== undefined && { siteGroup: name }) };
+    return {
+      peers,
+      members: swarm.sizeFor(member),
+      ...(name !== undefined && { siteGroup: name }),
+      ...(this.#isOriginFull(member, now) && { originFull: true }),
+    };
+  }
+
+  /** By the member's largest audience: that of a low rendition has only the slow viewers. */
+  #isOriginFull({ peer, blamesOrigin, siteGroup }: Member, now: number): boolean {
+    // Its peers are on its own side of the slow link.
+    if (siteGroup !== undefined) return blamesOrigin === true;
+    const audiences = this.contentsOf(peer).flatMap((content) => {
+      const swarm = this.#swarms.get(content);
+      return swarm && !swarm.get(peer)?.isPassive ? swarm.origin : [];
+    });
+    return audiences.sort((a, b) => b.size - a.size)[0]?.isFull(now) ?? false;
   }
 
   #peersFor(swarm: Swarm, member: Member, { seeders, now }: { seeders: Member[]; now: number }): Member[] {

@@ -16,6 +16,7 @@ export function hasNews(before: Member, after: Member): boolean {
     before.complete !== after.complete ||
     before.free !== after.free ||
     before.nat !== after.nat ||
+    before.blamesOrigin !== after.blamesOrigin ||
     !isDeepStrictEqual(before.playing, after.playing) ||
     !isDeepStrictEqual(before.have, after.have) ||
     !isDeepStrictEqual(before.gate, after.gate)
@@ -39,6 +40,7 @@ export function formatMember(member: Member, now: number): Entry {
     ...(member.free !== undefined && { free: member.free }),
     ...(member.nat && { nat: member.nat }),
     ...(member.playing && { playing: member.playing }),
+    ...(member.blamesOrigin !== undefined && { slowOrigin: member.blamesOrigin }),
     ...(member.gate && { gate: member.gate }),
   };
 }
@@ -49,7 +51,7 @@ const MAX_GROUP_LENGTH = 64;
 export function parseMember(entry: unknown, home: ProcessId, now: number): Member | undefined {
   if (typeof entry !== "object" || entry === null) return undefined;
   const { peer, group, complete, ageMs, superPeer, have, free, nat, playing, gate }: Entry = { ...entry };
-  const { seeder, passive, address, siteGroup, stranded }: Entry = { ...entry };
+  const { seeder, passive, address, siteGroup, stranded, slowOrigin }: Entry = { ...entry };
   const id = ifValid(() => parsePeerId(peer));
   if (id === undefined || typeof group !== "string" || group.length > MAX_GROUP_LENGTH) return undefined;
   if (typeof complete !== "boolean" || typeof ageMs !== "number" || !(ageMs >= 0)) return undefined;
@@ -70,6 +72,7 @@ export function parseMember(entry: unknown, home: ProcessId, now: number): Membe
     ...(free === 0 && { isFull: true }),
     nat: parseNatKind(nat),
     playing: playing === undefined ? undefined : ifValid(() => decodePlaying(playing)),
+    ...(typeof slowOrigin === "boolean" && { blamesOrigin: slowOrigin }),
     gate: parseGate(gate),
     position: 0,
     positionInGroup: 0,

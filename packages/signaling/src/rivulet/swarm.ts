@@ -4,6 +4,7 @@ import type { ProcessId } from "../ports.ts";
 import { RandomSet, randomOrder } from "../random-set.ts";
 import { AddressCensus, type Placement } from "./address-groups.ts";
 import type { Gate } from "./gate.ts";
+import { OriginCensus } from "./origin-census.ts";
 import { ReplicatedSample } from "./replicated-sample.ts";
 
 /** One peer in one swarm. */
@@ -35,6 +36,8 @@ export interface Member extends Placement {
   readonly isFull?: boolean;
   readonly nat?: NatKind | undefined;
   readonly playing?: Playing | undefined;
+  /** See `AnnounceMessage.slowOrigin`. */
+  readonly blamesOrigin?: boolean | undefined;
   /** What its site's policy restricts; undefined: nothing. */
   readonly gate?: Gate | undefined;
   /** How many peers it last asked for, if it is connected here. */
@@ -77,6 +80,7 @@ export class Swarm {
   /** In a site group's swarm: the one that it is a part of, and its own seeders. */
   readonly #part: { readonly whole: Swarm; readonly seeders: Set<Member> } | undefined;
   readonly addresses = new AddressCensus();
+  readonly origin = new OriginCensus();
   readonly sample = new ReplicatedSample();
   /** The members here that last asked for peers and got none, and that nobody has been told of since. */
   readonly waiting = new Set<PeerId>();
@@ -237,6 +241,8 @@ export class Swarm {
     if (member.home === undefined) this.#localSize += change;
     else if (member.isPassive) this.#remotePassive += change;
     if (!member.isPassive) this.addresses.count(member, change);
+    // A site group's shared link says nothing about the origin.
+    if (!member.isPassive && member.siteGroup === undefined) this.origin.count(member.blamesOrigin, change);
     this.sample.count(member, change);
     const gate = audienceGateOf(member);
     if (!gate) return;

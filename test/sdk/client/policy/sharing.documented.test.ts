@@ -15,6 +15,7 @@ test("the privacy page lists every policy that can restrict sharing", () => {
     metered: true,
     battery: true,
     cpu: true,
+    bandwidth: true,
     upload: true,
     uploadSlots: true,
     maxUploadBytes: true,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Headroom } from "#sdk/client/bandwidth/headroom.ts";
 import { SwarmBandwidth } from "#sdk/client/bandwidth/swarm-bandwidth.ts";
 import type { Playback } from "#sdk/client/segments/playback.ts";
 import { SegmentHistory } from "#sdk/client/segments/segment-history.ts";
@@ -9,10 +10,22 @@ import { SMALL_AUDIENCE } from "#test/support/engine/segment-facts.ts";
 const LARGE: Audience = { ...SMALL_AUDIENCE, size: "large" };
 
 /** Segments of 800 kB with 9 s of buffer, and so a budget of 6 s. */
-function viewer(originRate: number, peersRate = 0) {
+function viewer(originRate: number, peersRate = 0, isOriginFull = true) {
   const swarm = new SwarmBandwidth();
   if (peersRate) swarm.received(peersRate, 1000, 0);
-  const history = new SegmentHistory({}, { swarm, originAlone: originRate });
+  const headroom = Object.assign(new Headroom(), { isOriginFull });
+  const history = new SegmentHistory(
+    {},
+    {
+      swarm,
+      originAlone: originRate,
+      headroom,
+      get ofPeers() {
+        return swarm.expected(0);
+      },
+      segmentEnded() {},
+    },
+  );
   const origin = { bytesPerSecond: originRate, firstByteMs: 0 };
   const next = (playback: Partial<Playback> = {}, audience = SMALL_AUDIENCE) => {
     const { facts, took } = history.next(origin, { dueInMs: 9000, lengthBytes: 800_000, ...playback }, 0);
@@ -28,6 +41,7 @@ test("peers come first only where the origin is slow and they are not", () => {
     8000,
     "as long as the origin would take",
   );
+  assert.equal(viewer(100_000, 1_000_000, false).next().deadline.peersFirstMs, undefined, "its own link");
   assert.equal(viewer(2_000_000, 9_000_000).next().deadline.peersFirstMs, undefined);
   assert.equal(viewer(400_000, 100_000).next().deadline.peersFirstMs, undefined);
   assert.equal(viewer(400_000).next().deadline.peersFirstMs, undefined);

@@ -1,12 +1,15 @@
 import type { PeerId } from "../../base/ids.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { Line, SegmentTiming } from "../segments/playback.ts";
+import { Headroom, type MeasuredSegment } from "./headroom.ts";
 import type { OriginCapacity } from "./origin-capacity.ts";
 import { SendingRate } from "./sending-rate.ts";
 import { SwarmBandwidth } from "./swarm-bandwidth.ts";
 
 /** Without peers beside it, the origin counts as at most this many times as fast. */
 const MAX_OVER_SHARED = 2;
+/** An upload delays the origin's acknowledgements for about this long. */
+const UPLOAD_QUEUE_MS = 500;
 
 /**
  * Measures throughput while data is flowing, and the origin's time to first byte. A player's ABR gets load times that are
@@ -15,11 +18,17 @@ const MAX_OVER_SHARED = 2;
  */
 export class BandwidthEstimator {
   readonly swarm = new SwarmBandwidth();
+  readonly headroom = new Headroom();
+  /** `headroom` has got a measurement. */
+  onHeadroom: ((isAnnounceDue: boolean) => void) | undefined;
   readonly #now: () => number;
   readonly #capacity: OriginCapacity | undefined;
   readonly #origin = new SendingRate();
   /** Origin and peers together, while the origin sends. */
   readonly #downlink = new SendingRate();
+  /** The origin while nothing is uploaded. A late segment ends its validity. */
+  #undisturbed = new SendingRate();
+  #uploadedAt = Number.NEGATIVE_INFINITY;
   readonly #peers = new Set<PeerId>();
   #openBodies = 0;
   #lastAt = 0;
@@ -57,9 +66,21 @@ export class BandwidthEstimator {
   /** A player's own request has ended. */
   originLoaded(bytes: number, { firstByteMs, bodyMs }: SegmentTiming): void {
     this.#addFirstByte(firstByteMs);
-    this.#origin.add(bytes, bodyMs);
-    this.#downlink.add(bytes, bodyMs);
+    this.#addSample(bytes, bodyMs);
     this.#endSample();
+  }
+
+  /** A player's segment has ended, from whichever source. */
+  segmentEnded(segment: MeasuredSegment, isLate = false): void {
+    if (isLate) this.#undisturbed = new SendingRate();
+    const origin = this.#withoutSharing;
+    if (origin === 0) return;
+    const { swarm } = this;
+    const now = this.#now();
+    const { measured } = swarm;
+    const peers = measured > 0 && swarm.isSharing(now) ? { measured, expected: this.ofPeers } : undefined;
+    const isAnnounceDue = this.headroom.measured(segment, origin, peers);
+    this.onHeadroom?.(isAnnounceDue);
   }
 
   peersSent(bytes: number): void {
@@ -68,6 +89,7 @@ export class BandwidthEstimator {
   }
 
   onEvent(event: EngineEvent): void {
+    if (event.type === "uploaded") this.#uploadedAt = this.#now();
     if (event.type === "peer-connected") this.#peers.add(event.peer);
     else if (event.type === "peer-disconnected") {
       this.#peers.delete(event.peer);
@@ -89,12 +111,25 @@ export class BandwidthEstimator {
     return Math.min(this.#downlink.bytesPerSecond, MAX_OVER_SHARED * this.#origin.bytesPerSecond);
   }
 
+  /** See `SwarmBandwidth.expected`. */
+  get ofPeers(): number {
+    return this.swarm.expected(this.#now(), this.headroom.isOriginFull);
+  }
+
   /** What a player can expect of origin and peers. Undefined until anything was measured. */
   get estimate(): Line | undefined {
-    const { origin, swarm } = this;
+    const { origin } = this;
     if (!origin) return undefined;
-    const bytesPerSecond = Math.max(origin.bytesPerSecond, this.originAlone, swarm.expected(this.#now()));
+    const { isLow } = this.headroom;
+    const bytesPerSecond = Math.max(origin.bytesPerSecond, this.#withoutSharing, isLow ? 0 : this.ofPeers);
     return { ...origin, bytesPerSecond, hasPeers: this.#peers.size > 0 };
+  }
+
+  /** What a player without Rivulet would measure. */
+  get #withoutSharing(): number {
+    // A full origin's rate falls whether this viewer uploads or not.
+    const undisturbed = this.headroom.isOriginFull ? 0 : this.#undisturbed.bytesPerSecond;
+    return Math.max(this.#origin.bytesPerSecond, this.originAlone, undisturbed);
   }
 
   #begin(responseMs: number): void {
@@ -105,13 +140,19 @@ export class BandwidthEstimator {
 
   #add(bytes: number): void {
     const now = this.#now();
-    this.#origin.add(bytes, now - this.#lastAt);
-    this.#downlink.add(bytes, now - this.#lastAt);
+    this.#addSample(bytes, now - this.#lastAt);
     this.#lastAt = now;
   }
 
+  #addSample(bytes: number, ms: number): void {
+    this.#origin.add(bytes, ms);
+    this.#downlink.add(bytes, ms);
+    if (this.#now() > this.#uploadedAt + UPLOAD_QUEUE_MS) this.#undisturbed.add(bytes, ms);
+  }
+
   #endSample(): void {
-    for (const rate of [this.#origin, this.#downlink]) rate.endSample(this.#peers.size > 0);
+    for (const rate of [this.#origin, this.#downlink, this.#undisturbed])
+      rate.endSample(this.#peers.size > 0);
   }
 
   #addFirstByte(ms: number): void {

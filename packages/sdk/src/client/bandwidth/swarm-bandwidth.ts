@@ -3,6 +3,8 @@ import { SendingRate } from "./sending-rate.ts";
 
 /** Peers count for this long after the last byte that was exchanged with them. */
 const SHARING_MS = 1 * minute;
+/** Several segments. */
+const STALE_MS = 10 * second;
 /** Short transfers are bound by round trips, so the larger segments of a higher rendition come faster. */
 const HEADROOM = 1.5;
 /** After a longer pause between two uploads, nothing had been requested. */
@@ -43,9 +45,14 @@ export class SwarmBandwidth {
     return now < this.#sharedAt + SHARING_MS;
   }
 
-  /** Bytes per second; 0 without peers. */
-  expected(now: number): number {
-    return Math.min(this.isSharing(now) ? HEADROOM * this.measured : 0, this.#ceilingAt(now));
+  /**
+   * Bytes per second; 0 without peers. Beside a full origin, a viewer who is alone in its rendition could not measure
+   * them again, so it returns to their best rate.
+   */
+  expected(now: number, isOriginFull = false): number {
+    const isStale = isOriginFull && now > this.#sharedAt + STALE_MS;
+    const rate = isStale ? Math.max(this.#peak, this.measured) : this.measured;
+    return Math.min(this.isSharing(now) ? HEADROOM * rate : 0, this.#ceilingAt(now));
   }
 
   received(bytes: number, busyMs: number, now: number): void {

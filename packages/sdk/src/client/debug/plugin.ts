@@ -18,6 +18,7 @@ const REASONS: Readonly<Record<TransferReason, string>> = {
   deadline: "peers alone would miss the deadline",
   "small-range": "the range is smaller than its pieces, and no peer delivers them in time",
   "urgent-range": "the player needs the range before its whole pieces could arrive",
+  "low-bandwidth": "the player has no bandwidth to spare for peers",
   changed: "the origin's file differs from the manifest",
   "bad-hashes": "the manifest's hashes of this file are invalid",
   failed: "no first byte arrived, so the page's own request is sent",

@@ -120,12 +120,9 @@ export class OpenManifest {
       onSegment: (segment, playlist) => {
         this.#buffering = { playlist };
         const playing = track.requested(segment, now());
-        const bytesPerSecond = estimator.estimate?.bytesPerSecond;
-        const partBytes = segment.partMs === undefined ? undefined : segment.end - segment.start;
-        if (playing)
-          input({ type: "playing", content: manifest.content, playing, bytesPerSecond, partBytes });
+        if (playing) input({ type: "playing", content: manifest.content, playing });
         this.#predictor.requested(segment);
-        this.#prefetch();
+        this.prefetch();
       },
     });
     this.#lookup = new Lookup({ file, manifest, now });
@@ -152,7 +149,7 @@ export class OpenManifest {
     this.engine.input(input);
     if (input.type !== "content-grew") return;
     this.statistics.prune();
-    this.#prefetch();
+    this.prefetch();
   };
 
   /**
@@ -255,7 +252,7 @@ export class OpenManifest {
   pausePrefetch(playlist: string | undefined): void {
     if (!this.#buffering || this.#buffering.playlist !== playlist || this.#isClosed) return;
     this.#buffering = undefined;
-    this.#prefetch();
+    this.prefetch();
   }
 
   /** See `Rivulet.prefetchFromEnd`. */
@@ -264,7 +261,7 @@ export class OpenManifest {
     if (index === undefined || this.#isClosed) return;
     if (isOn) this.#fromEnd.add(index);
     else this.#fromEnd.delete(index);
-    this.#prefetch();
+    this.prefetch();
   }
 
   /** Fails the responses in flight. */
@@ -280,8 +277,8 @@ export class OpenManifest {
     this.engine.close();
   }
 
-  /** Prefetches from peers what a player or a download will need next, unless the visitor has to save data or battery. */
-  #prefetch(): void {
+  /** Prefetches from peers what a player or a download will need next, unless the page has a sharing limit. */
+  prefetch(): void {
     const { content, geometry } = this.manifest;
     const fromEnd = [...this.#fromEnd].flatMap((index) => {
       const { first, count } = geometry.piecesOf(index);

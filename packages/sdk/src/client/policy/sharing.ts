@@ -22,6 +22,7 @@ export type SharingPolicy =
   | keyof ConditionPolicy
   | "consent"
   | "cpu"
+  | "bandwidth"
   | "upload"
   | "uploadSlots"
   | "maxUploadBytes"
@@ -67,7 +68,7 @@ export function sharingOf(parts: SharingParts): Sharing {
   const because = ownLimits(parts);
   const limit = policy.limit ?? policy.uploadLimit;
   if (limit) because.push(limit);
-  const downloads = conditions.sharingLimit !== "no-peers" && policy.connects;
+  const downloads = conditions.sharingLimit !== "no-peers" && !conditions.isBandwidthLow && policy.connects;
   const uploads = because.length === 0;
   if (conditions.cpuLimit === "slow-uploads") because.push("cpu");
   return { downloads, uploads, because };
@@ -81,6 +82,7 @@ export function maySeed(parts: SharingParts): boolean {
 function ownLimits({ conditions, options, upload, account }: SharingParts): SharingPolicy[] {
   const because: SharingPolicy[] = [...conditions.because];
   if (conditions.cpuLimit === "no-uploads" || conditions.cpuLimit === "no-peers") because.push("cpu");
+  if (conditions.isBandwidthLow) because.push("bandwidth");
   if (!upload.isOn) because.push("upload");
   if (options.uploadSlots === 0) because.push("uploadSlots");
   const { uploadedBytes = 0 } = account.totals;

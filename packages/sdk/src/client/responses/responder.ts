@@ -76,6 +76,8 @@ export class Responder {
     const plan = planResponse(resource, request.range);
     // The listed size of an IPFS file may be its folder's hint, and wrong.
     if (!plan) return isIpfs(request.url) ? undefined : unsatisfiable(resource, request.url);
+    if (request.isStoreOnly && this.#missingBytes(index, plan.range) > 0)
+      return this.#fallBack(index, "low-bandwidth");
     if (this.#isUrgent(index, plan, request))
       return void this.#parts.statistics.originRequest(index, "urgent-range", plan.range);
     const rounding = this.#rounding(index, plan, request);
@@ -170,16 +172,20 @@ export class Responder {
     { range: { start, end }, status }: ResponsePlan,
     { playback, isRest, rates }: PlainGet,
   ): number {
-    const { options, manifest, engine } = this.#parts;
-    const { geometry, base } = manifest;
+    const { options, manifest } = this.#parts;
     const isPlayed = playback || rates?.played;
     if (status !== 206 || isPlayed || isRest || fixedWaitMs(options) !== undefined) return 1;
     // Only the site's own origin is trusted without the hashes of whole pieces.
-    if (end - start > SMALL_RANGE_BYTES || !/^https?:/.test(base)) return 1;
-    return (
-      missingBytes(geometry, geometry.piecesIn(index, start, end), (piece) => engine.has(piece)) /
-      (end - start)
-    );
+    if (end - start > SMALL_RANGE_BYTES || !/^https?:/.test(manifest.base)) return 1;
+    return this.#missingBytes(index, { start, end }) / (end - start);
+  }
+
+  #missingBytes(index: number, { start, end }: ByteRange): number {
+    const {
+      manifest: { geometry },
+      engine,
+    } = this.#parts;
+    return missingBytes(geometry, geometry.piecesIn(index, start, end), (piece) => engine.has(piece));
   }
 
   /** Only the site's own origin is trusted without the hashes of whole pieces. */

@@ -17,6 +17,8 @@ export interface Playback {
    * due. With this and `durationMs`, slow peers cannot keep the buffer from growing.
    */
   readonly targetMs?: number | undefined;
+  /** The bit rate of the best rendition that the player may choose, at the current playback rate. Default: this segment's. */
+  readonly topBitrate?: number | undefined;
   /** In a live stream: how long the playlist keeps a segment, ms. The page drops it, and leaves its swarms, after that. Default: 30 s. */
   readonly windowMs?: number | undefined;
   /** The URL of the HLS playlist or DASH MPD that the player was given. Rivulet finds the stream's manifest by it. */
@@ -34,6 +36,11 @@ export interface Playback {
   readonly line?: Line;
   /** Request headers that do not affect the response, such as CMCD. Origin requests for this media carry them too. */
   readonly report?: Readonly<Record<string, string>>;
+}
+
+/** False for audio, subtitles and init segments, whose load times say nothing about the video's. */
+export function isVideoSegment({ bytes, group = "" }: Playback): boolean {
+  return bytes === undefined && !/^(audio|init|subtitle|text)/.test(group);
 }
 
 /** What is known about a segment that came from the origin without Rivulet. */
@@ -94,4 +101,6 @@ export interface Line {
   readonly firstByteMs: number;
   /** False while no peer is connected, so that no load time includes a wait for one. */
   readonly hasPeers?: boolean;
+  /** The player's latest request went straight to the origin for lack of bandwidth, so its real load time holds. */
+  readonly isDirect?: boolean;
 }

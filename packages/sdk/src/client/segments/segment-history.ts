@@ -2,20 +2,18 @@ import { second } from "../../base/time.ts";
 import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
 import type { SegmentFacts } from "../../engine/transfer/segment-facts.ts";
 import type { BandwidthEstimator } from "../bandwidth/bandwidth-estimator.ts";
+import type { MeasuredSegment } from "../bandwidth/headroom.ts";
 import { discoveryTimeoutMs, later, type WaitOptions } from "../deadlines.ts";
 import { BufferRamp } from "./buffer-floor.ts";
-import type { Line, Playback } from "./playback.ts";
+import { isVideoSegment, type Line } from "./playback.ts";
 
 /** After a segment was late, the next is due earlier by this multiple of the delay. The correction then decays. */
 const LATENESS_WEIGHT = 2;
 const LATENESS_DECAY = 0.8;
 /** After a seek there is no budget, and no segment is that quick. */
 const MIN_LATE_MS = 1 * second;
-/** By `Playback.group`. Their load times say nothing about the video's. */
-const SMALL_TRACK = /^(audio|init|subtitle|text)/;
 
-type Segment = Playback & { readonly lengthBytes: number };
-type Bandwidth = Pick<BandwidthEstimator, "swarm" | "originAlone">;
+type Bandwidth = Pick<BandwidthEstimator, "swarm" | "originAlone" | "ofPeers" | "headroom" | "segmentEnded">;
 
 /**
  * What a page's earlier segments say about its next one. One that waited and then missed its budget shows that the estimates do not
@@ -37,13 +35,13 @@ export class SegmentHistory {
   /** `took` is called when the segment is complete, or when the player abandons it after so many bytes. */
   next(
     origin: Line | undefined,
-    segment: Segment,
+    segment: MeasuredSegment,
     now: number,
   ): { readonly facts: SegmentFacts; took(ms: number, bytes?: number): void } {
-    const { swarm, originAlone } = this.#bandwidth;
+    const { swarm, originAlone, ofPeers, headroom } = this.#bandwidth;
     const { lengthBytes, dueInMs, timeoutMs, bytes, partMs, durationMs, targetMs, live } = segment;
     const originRate = origin?.bytesPerSecond ?? Number.POSITIVE_INFINITY;
-    const isVideo = bytes === undefined && !SMALL_TRACK.test(segment.group ?? "");
+    const isVideo = isVideoSegment(segment);
     const ramp = isVideo ? this.#videoRamp : this.#audioRamp;
     const aloneMs = (lengthBytes * second) / (originAlone || originRate);
     const facts: SegmentFacts = {
@@ -56,6 +54,7 @@ export class SegmentHistory {
       aloneMs,
       peersMs: (lengthBytes * second) / swarm.measured,
       isSharing: swarm.isSharing(now),
+      isOriginFull: headroom.isOriginFull === true,
       discoveryTimeoutMs: discoveryTimeoutMs(this.#options),
       assumedBytesPerSecond: this.#options.minBytesPerSecond,
     };
@@ -63,13 +62,14 @@ export class SegmentHistory {
     if (isVideo && budgetMs > 0) this.#count++;
     this.#lateMs *= LATENESS_DECAY;
     const mayWait = segmentBudgetMs(later(segment, facts.earlyMs)) > 0;
-    const reliesOnPeers = isVideo && swarm.expected(now) > originRate;
+    const reliesOnPeers = isVideo && ofPeers > originRate;
     const took = (ms: number, loadedBytes = lengthBytes) => {
       ramp.arrived(segment, ms);
       if (mayWait) this.#lateMs = Math.max(this.#lateMs, ms - budgetMs);
       // Players abandon a slow segment before its budget ends.
       const isLate = ms > Math.max(MIN_LATE_MS, loadedBytes < lengthBytes ? budgetMs / 2 : budgetMs);
       swarm.loaded((loadedBytes * second) / ms, reliesOnPeers && isLate, now + ms);
+      this.#bandwidth.segmentEnded(segment, isLate);
     };
     return { facts, took };
   }

@@ -18,6 +18,7 @@ export const CAUSES = {
   deadline: "too-slow",
   "small-range": "not-on-peers",
   "urgent-range": "too-slow",
+  "low-bandwidth": "too-slow",
   changed: "not-listed",
   "bad-hashes": "not-listed",
   failed: undefined,

@@ -6,7 +6,10 @@ export const reasons: Plugin = {
     const classifier = new FallbackClassifier({
       now: environment.now,
       unreachable,
-      restriction: () => (conditions.sharingLimit === "no-peers" ? "visitor-policy" : policy.reason),
+      restriction: () => {
+        if (conditions.sharingLimit === "no-peers") return "visitor-policy";
+        return policy.reason ?? (conditions.isBandwidthLow ? "low-bandwidth" : undefined);
+      },
       isUnpaired: () => !!provided(hooks, "nat")?.limitsPairing && policy.audience.hasOthers,
     });
     classifier.onState(discovery.state);

@@ -102,13 +102,14 @@ export const start: StartWaiting = (visit, { presence, swarms }) => {
   };
 };
 
-function reasonOf({ state, group, cause, policy, swarms }: WaitingPresence): FallbackReason {
+function reasonOf({ state, group, cause, policy, swarms, headroom }: WaitingPresence): FallbackReason {
   const byPolicy = policy.bySiteGroup ? "site-group" : "site-policy";
   const audience = Math.max(...swarms.values());
   if (state === "off" || cause) return "visitor-policy";
   if (group === "control") return "control-group";
   if (group === "off") return byPolicy;
   if (state === "down") return "no-signaling";
+  if (headroom?.isLow) return "low-bandwidth";
   if (audience < 2) return "alone";
   if (audience < policy.minViewers || !policy.uploads) return byPolicy;
   return group === "dry-run" ? group : "alone";

@@ -70,7 +70,7 @@ export function onPrefetch(
   const { type, content, runs } = input;
   const transfer = state.contents.get(content)?.transfer;
   if (!transfer) return;
-  transfer.wants[type] = state.isLinkSlow ? [] : runs;
+  transfer.wants[type] = runs;
   if (input.type === "prefetch") transfer.wants.prefetchNeedsSlot = input.needsSlot === true;
   transfer.expected.hasNews = true;
   abandonUnwanted(state, transfer);

@@ -226,8 +226,7 @@ export function limitUploads(state: EngineState, bytesPerSecond = Number.POSITIV
 
 /** Uploads were enabled or disabled. Peers are sent our pieces, or are choked. */
 export function allowUploads(state: EngineState, isAllowed: boolean): void {
-  state.mayUpload = isAllowed;
-  const allowed = isAllowed && state.uploadLeftBytes > 0 && !state.isLinkSlow;
+  const allowed = isAllowed && state.uploadLeftBytes > 0;
   if (allowed && !state.uploadAllowed) {
     for (const open of state.contents.values()) open.newPieces = [...open.transfer.pieces.have];
   }

@@ -8,7 +8,6 @@ import { disconnect } from "./connections.ts";
 import { redundantPeer } from "./signaling.ts";
 import { reviewGroup } from "./site-group.ts";
 import { isFollower, missingSources, SOURCE_MS, WANTED_SOURCES } from "./sources.ts";
-import { allowUploads } from "./uploads.ts";
 
 /* A viewer's upkeep, which runs with each segment that its player requests. */
 
@@ -17,7 +16,7 @@ const ANNOUNCE_EVERY_MS = 1 * second;
 
 export function onPlaying(
   state: EngineState,
-  { content, playing, bytesPerSecond, partBytes }: Extract<Input, { type: "playing" }>,
+  { content, playing }: Extract<Input, { type: "playing" }>,
 ): void {
   const open = state.contents.get(content);
   if (!open) return;
@@ -29,7 +28,6 @@ export function onPlaying(
   open.playing = playing;
   open.viewing ??= new Viewing(playing.track, now);
   reviewGroup(state, open);
-  if (bytesPerSecond !== undefined) reviewLink(state, bytesPerSecond, partBytes);
   if (open.viewing.hasMatches && isLargeAudience(state, open)) dropUnusedPeer(state);
   const viewers = [...state.peers.values()].filter(({ isGuest }) => !isGuest).length;
   const isWithAll = viewers + 1 >= (open.members ?? Number.POSITIVE_INFINITY);
@@ -51,25 +49,10 @@ export function endViewing(state: EngineState, open: OpenContent): void {
   open.viewing = undefined;
   // Its last interest no longer stands.
   open.sentWantsVersion = -1;
-  spareLink(state, false);
   // It stays a source of what it has stored, but gets no further live segments.
   if (!open.transfer.geometry.isBroadcast) return;
   open.playing = undefined;
   for (const swarm of swarmsOf(open)) state.announcer.announceBy(swarm, state.now);
-}
-
-function reviewLink(state: EngineState, downlink: number, partBytes: number | undefined): void {
-  const { slowLink, siteGroup, now } = state;
-  // A site group's traffic does not cross the link to the origin.
-  const needsRoom = partBytes !== undefined && siteGroup.name === undefined;
-  slowLink.update(downlink, now);
-  spareLink(state, needsRoom && slowLink.isTooSlowForParts(partBytes));
-}
-
-function spareLink(state: EngineState, isSlow: boolean): void {
-  if (isSlow === state.isLinkSlow) return;
-  state.isLinkSlow = isSlow;
-  allowUploads(state, state.mayUpload);
 }
 
 /** In a large audience, a peer that neither gives nor takes only costs both sides frames and a slot. */

@@ -250,7 +250,7 @@ function fullOriginWaits(segment: SegmentFacts): Partial<Record<"small" | "large
 
   // The origin barely keeps up with playback. If slower peers make segments late, it is used again, and so measured again.
   const arePeersWorse = peersMs > Math.max(aloneMs, durationMs) && segment.earlyMs > MIN_RESERVE_MS;
-  const isOriginBehind = isOriginSlow && !keepsUp(aloneMs) && !arePeersWorse;
+  const isOriginBehind = segment.isOriginFull && isOriginSlow && !keepsUp(aloneMs) && !arePeersWorse;
   if (isOriginBehind) return { small: sparingMs };
 
   // A live viewer has just joined. Peers that are known to be too slow would upload what the origin then sends as well.

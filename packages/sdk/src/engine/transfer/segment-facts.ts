@@ -24,6 +24,8 @@ export interface SegmentFacts {
   readonly peersMs: number;
   /** Bytes were lately exchanged with peers. */
   readonly isSharing: boolean;
+  /** The origin is slow for this viewer and for most others. */
+  readonly isOriginFull: boolean;
   /** The site's limit for new peers to connect, and the origin's rate that it assumes until a measurement. */
   readonly discoveryTimeoutMs: number;
   readonly assumedBytesPerSecond: number | undefined;

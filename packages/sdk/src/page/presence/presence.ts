@@ -2,11 +2,15 @@ import { attempt } from "../../base/attempt.ts";
 import { Emitter } from "../../base/emitter.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { minute, second } from "../../base/time.ts";
+import { Headroom, type MeasuredSegment } from "../../client/bandwidth/headroom.ts";
+import { SendingRate } from "../../client/bandwidth/sending-rate.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { pageStorage } from "../../client/page-storage.ts";
 import { CohortAssignment } from "../../client/policy/cohort.ts";
 import { mayStore } from "../../client/policy/may-store.ts";
+import { isVideoSegment } from "../../client/segments/playback.ts";
 import type { Hasher } from "../../engine/ports.ts";
+import { isOffer, REFUSE } from "../../engine/signals.ts";
 import { deviceLimits, type NavigatorLike, type SharingLimit, strictest } from "../../platform/conditions.ts";
 import { createIdentity, type Identity, randomBytes, sha256 } from "../../platform/crypto.ts";
 import { FINAL_ERRORS, socketUrl } from "../../platform/tracker/connection.ts";
@@ -42,6 +46,8 @@ const REFUSED_RECONNECT_MS = 2 * minute;
 export interface WaitingEvents {
   /** There is a peer, another tab has an engine, or only an engine can keep a file. */
   wake(): void;
+  /** The player needs all the bandwidth, so an earlier `wake` no longer holds. */
+  rest?(): void;
   explain(obstacle: Obstacle): void;
 }
 
@@ -74,6 +80,7 @@ export class Presence extends Emitter<PresenceEvents> {
   /** Another tab of this browser is in one of its swarms. */
   declare hasOwnTab: boolean;
   policy = OPEN_POLICY;
+  readonly headroom = new Headroom();
   declare readonly identity: Promise<Identity>;
   /** Why the page cannot use peers. */
   declare readonly cause: CauseName | undefined;
@@ -85,6 +92,7 @@ export class Presence extends Emitter<PresenceEvents> {
   readonly #playlists: Record<ContentId, string | undefined> = {};
   /** Also those that were left, since a refusal may arrive after that. */
   readonly #fileSwarms = new Set<ContentId>();
+  readonly #originRate = new SendingRate();
   #refusesFiles = false;
   #socket: WebSocket | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -107,7 +115,9 @@ export class Presence extends Emitter<PresenceEvents> {
 
   /** Whether the page would upload to a peer. */
   get seeds(): boolean {
-    return this.#connects && this.policy.uploads && this.#options.upload !== false && this.#limit === "none";
+    return (
+      this.#takesPeers && this.policy.uploads && this.#options.upload !== false && this.#limit === "none"
+    );
   }
 
   /** The server has not said yet who is in the page's swarms. */
@@ -195,6 +205,31 @@ export class Presence extends Emitter<PresenceEvents> {
     return this.group === "peers" || this.group === "treatment";
   }
 
+  get #takesPeers(): boolean {
+    return this.#connects && !this.headroom.isLow;
+  }
+
+  /** A player has loaded a segment from the origin. */
+  measured(segment: MeasuredSegment, bodyMs: number): void {
+    if (!isVideoSegment(segment)) return;
+    this.#originRate.add(segment.lengthBytes, bodyMs);
+    this.#originRate.endSample();
+    const origin = this.#originRate.bytesPerSecond;
+    if (origin > 0 && this.headroom.measured(segment, origin)) this.#applyHeadroom();
+  }
+
+  #applyHeadroom(): void {
+    this.announceAll();
+    if (!this.headroom.isLow) return;
+    this.#events.rest?.();
+    for (const message of this.queued.splice(0)) this.#refuse(message);
+  }
+
+  /** That spares the other side a timeout, which it would blame on its network. */
+  #refuse({ from: to, content, dial, signal }: IntroducedMessage): void {
+    if (isOffer(signal)) this.send({ type: "introduce", to, content, dial, signal: REFUSE });
+  }
+
   #announce(content: ContentId): void {
     const want = this.#connects ? WANTED_PEERS : 0;
     // The server lists a peer without free slots to nobody.
@@ -204,6 +239,7 @@ export class Presence extends Emitter<PresenceEvents> {
         content,
         want,
         complete: false,
+        slowOrigin: this.headroom.blamesOrigin,
         ...(!this.seeds && { free: 0 }),
         ...(this.#fileSwarms.has(content) && { file: true }),
       });
@@ -231,6 +267,7 @@ export class Presence extends Emitter<PresenceEvents> {
       this.#setState("up");
     } else if (type === "peers") await this.#onPeers(message);
     else if (type === "introduce" && this.#connects) {
+      if (this.headroom.isLow) return this.#refuse(message);
       if (this.queued.length < MAX_QUEUED) this.queued.push(message);
       this.#events.wake();
     } else if (type === "error" && message.code !== "draining" && !message.about?.to) this.#onError(message);
@@ -251,13 +288,16 @@ export class Presence extends Emitter<PresenceEvents> {
     this.#events.explain({ is: "refused", message });
   }
 
-  async #onPeers({ content, peers, members }: PeersMessage): Promise<void> {
+  async #onPeers({ content, peers, members, originFull }: PeersMessage): Promise<void> {
+    const wasLow = this.headroom.isLow;
+    this.headroom.isOriginFull = originFull;
+    if (this.headroom.isLow !== wasLow) this.#applyHeadroom();
     // This browser's other tabs are no reason to start an engine.
     const own = await heldLocks();
     if (!this.swarms.has(content)) return;
     for (const { peer: to } of peers) {
       this.hasOwnTab ||= own.includes(to);
-      if (own.includes(to) || !this.#connects) continue;
+      if (own.includes(to) || !this.#takesPeers) continue;
       // The other page may be waiting too, and then loads its engine in parallel.
       this.send({ type: "introduce", to, content, ...PROBE });
       this.#events.wake();

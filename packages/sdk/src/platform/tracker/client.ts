@@ -236,6 +236,7 @@ export class TrackerClient implements Tracker {
     if (message.type === "peers") {
       const { content, peers, intervalMs, members, siteGroup } = message;
       events.onSiteGroup?.(siteGroup);
+      events.onOriginFull?.(message.originFull === true);
       // The response to an announce may arrive after a leave was sent.
       if (this.#announced.has(content)) events.onPeers(content, peers, intervalMs, members);
       return;

@@ -38,6 +38,7 @@ export interface DiscoveryHooks {
   onServer?(event: "up" | "down" | "refused" | "closed"): void;
   /** Without this hook, the server applies no policy to the peer. */
   onPolicy?(policy: SitePolicy): void;
+  onOriginFull?(isFull: boolean): void;
   /** Undefined keeps the peer out of the swarm. */
   beforeAnnounce?(swarm: ContentId, announcement: Announcement): Announcement | undefined;
   beforePeers?(swarm: ContentId, list: PeerList): PeerList;
@@ -169,6 +170,9 @@ export class Discovery implements Tracker {
     const server = this.#open({
       ...events,
       ...(follower && { onPolicy: (policy) => follower.onPolicy?.(policy) }),
+      onOriginFull: (isFull) => {
+        for (const hook of hooks) hook.onOriginFull?.(isFull);
+      },
       onUp: () => {
         notify("up");
         events.onUp();

@@ -8,7 +8,7 @@ import { decodeTitle, type Title } from "./vouch.ts";
  * peer -> server; the response is peers
  *
  *   { "type": "announce", "content": <64 hex digits>, "want": 0..50, "complete": true | false,
- *     "have"?: <16 hex digits>, "free"?: 0..255, "file"?: true, "watched"?: true, "alone"?: true,
+ *     "have"?: <16 hex digits>, "free"?: 0..255, "file"?: true, "watched"?: true, "alone"?: true, "slowOrigin"?: true | false,
  *     "nat"?: "cone" | "symmetric" | "blocked", "playing"?: { "track": 0..2^32 - 1, "segment"?: 0.. },
  *     "title"?: { "content": <64 hex digits>, "url": "https://…" } }
  *
@@ -37,6 +37,8 @@ export interface AnnounceMessage {
   readonly playing?: Playing;
   /** No peer in the site group of its address is of use to it. It is let out of that group, or not put in it. */
   readonly alone?: boolean;
+  /** The origin is slow for this viewer's video, and its own link is not known to be the cause. It holds until it is sent again. */
+  readonly slowOrigin?: boolean | undefined;
 }
 
 /** What a viewer plays. Only viewers of one track, such as a rendition, can exchange segments. */
@@ -63,6 +65,7 @@ export function decodeAnnounceMessage(fields: Fields): AnnounceMessage {
     ...fields.maybe("nat", parseNatKind),
     ...fields.maybe("playing", decodePlaying),
     ...fields.maybe("alone", () => fields.flag("alone")),
+    ...fields.maybe("slowOrigin", () => fields.flag("slowOrigin")),
   };
 }
 

@@ -7,7 +7,7 @@ import { MAX_DURATION_MS, MAX_PEERS_PER_REPLY } from "./limits.ts";
  *
  *   { "type": "peers", "content": <64 hex digits>,
  *     "peers": [{ "peer": <32 hex digits>, "complete": true | false, "near"?: true, "plays"?: true }, …],
- *     "members": 1.., "intervalMs": 120000, "siteGroup"?: "berlin" }
+ *     "members": 1.., "intervalMs": 120000, "siteGroup"?: "berlin", "originFull"?: true }
  */
 export interface PeersMessage {
   readonly type: "peers";
@@ -23,6 +23,8 @@ export interface PeersMessage {
   readonly intervalMs: number;
   /** The requester meets only members of this site group: a name, or `ADDRESS_GROUP`. */
   readonly siteGroup?: string;
+  /** If the origin is slow for the requester, its own link is probably not the cause; see the server's `OriginCensus`. */
+  readonly originFull?: boolean;
 }
 
 /** The site group of those who share the requester's public address. */
@@ -46,6 +48,7 @@ export function decodePeersMessage(fields: Fields): PeersMessage {
     members: fields.integer("members", 0, Number.MAX_SAFE_INTEGER),
     intervalMs: fields.integer("intervalMs", 1, MAX_DURATION_MS),
     ...fields.maybe("siteGroup", () => fields.text("siteGroup", MAX_SITE_GROUP_LENGTH)),
+    ...fields.maybe("originFull", () => fields.flag("originFull")),
   };
 }
 

@@ -87,6 +87,10 @@ export const REASON_ADVICE: Readonly<Record<FallbackReason, Omit<ReasonText, "la
     advice:
       "Check its mode in the signaling server's site groups; download only needs a seeder or downloadFrom.",
   },
+  "low-bandwidth": {
+    why: "The viewer had no bandwidth to spare for peers.",
+    advice: "Nothing is wrong. A lower top rendition lets more viewers share.",
+  },
 };
 
 export const REASON_LABELS: Readonly<Record<FallbackReason, string>> = {
@@ -103,6 +107,7 @@ export const REASON_LABELS: Readonly<Record<FallbackReason, string>> = {
   "control-group": "Control group",
   "dry-run": "Dry run",
   "site-group": "Site group",
+  "low-bandwidth": "Slow connection",
 };
 
 export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = /* @__PURE__ */ withLabels();

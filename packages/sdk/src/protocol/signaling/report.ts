@@ -51,6 +51,7 @@ export const FALLBACK_REASONS = [
   "control-group",
   "dry-run",
   "site-group",
+  "low-bandwidth",
 ] as const;
 export type FallbackReason = (typeof FALLBACK_REASONS)[number];
 export type OriginBytesByReason = Readonly<Record<FallbackReason, number>>;

@@ -215,6 +215,8 @@ export class ServiceStream implements StreamHashes {
     };
     this.#offer(segment, true);
     const request = { ...wait.request, url: segmentUrl(url, range), range: null };
+    // The engine has yet to find the pieces of a stored segment.
+    if (reuse) request.isStoreOnly = false;
     const response = await this.#segments.respond({ file, folder, onLoaded }, request);
     return response && range ? asRange(response, url, range) : response;
   }
@@ -307,7 +309,8 @@ export class ServiceStream implements StreamHashes {
     const meeting = this.#meeting;
     if (mayBeStored) wait.allowRevalidation();
     else await meeting.wait(wait);
-    if ((mayBeStored || meeting.hasCompany) && !this.#isSmall.get(segment.group))
+    const mayComeFromPeers = meeting.hasCompany && !wait.request.isStoreOnly;
+    if ((mayBeStored || mayComeFromPeers) && !this.#isSmall.get(segment.group))
       await this.#list(segment, wait);
     return this.#listed(segment);
   }

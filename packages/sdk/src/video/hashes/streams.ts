@@ -110,7 +110,7 @@ export class Streams implements Hooks, SegmentServer {
     if (!segment.isCounted)
       session.ledger.addUnlisted(bytes.byteLength, typeof why === "string" ? why : "not-listed");
     const isPreload = stream.playlist === undefined && this.#streams.size > 1;
-    if (typeof why === "string" || isPreload) return;
+    if (typeof why === "string" || isPreload || this.#parts.conditions.isBandwidthLow) return;
     stream.count.add(false);
     if (stream.count.isMostlyUnlisted) this.#report(why);
   }

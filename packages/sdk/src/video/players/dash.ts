@@ -18,6 +18,7 @@ import {
   playedStream,
   type SegmentSource,
 } from "./segment-source.ts";
+import { topBitrateOf } from "./top-bitrate.ts";
 
 export type { DashPlayer, SegmentSource };
 
@@ -238,5 +239,21 @@ function targetOf(player: DashPlayer, { customData: { request } }: DashRequest):
     newestStart: media.currentTime + (player.getCurrentLiveLatency?.() ?? 0) - duration,
     window: player.getDvrWindow?.().size ?? 0,
   };
-  return bufferTarget(media, { duration, goal, live });
+  return bufferTarget(media, {
+    duration,
+    goal,
+    live,
+    topBitrate: topBitrate(player) ?? representation?.bandwidth,
+  });
+}
+
+/** Undefined while the page chooses the rendition. */
+function topBitrate(player: DashPlayer): number | undefined {
+  const { autoSwitchBitrate, maxBitrate, limitBitrateByPortal } = player.getSettings?.().streaming?.abr ?? {};
+  if (autoSwitchBitrate?.video === false) return undefined;
+  const maxKbit = maxBitrate?.video ?? -1;
+  const allowed = (player.getRepresentationsByType?.("video") ?? []).filter(
+    ({ bandwidth = 0 }) => maxKbit < 0 || bandwidth <= 1000 * maxKbit,
+  );
+  return topBitrateOf(allowed, limitBitrateByPortal && player.getVideoElement().clientHeight);
 }

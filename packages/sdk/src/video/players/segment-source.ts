@@ -21,7 +21,7 @@ export interface SegmentSource {
 /** Which stream a segment belongs to, and its place there. */
 export type PlayedStream = Pick<
   Playback,
-  "playlist" | "live" | "group" | "segments" | "durationMs" | "targetMs" | "windowMs"
+  "playlist" | "live" | "group" | "segments" | "durationMs" | "targetMs" | "windowMs" | "topBitrate"
 >;
 
 /** @param source what the player was given. Only an HTTP URL names a stream: no `blob:`, `data:` or parsed playlist. */
@@ -37,6 +37,7 @@ export interface PlayingMedia {
   readonly currentTime: number;
   readonly playbackRate: number;
   readonly buffered: Pick<TimeRanges, "length" | "start" | "end">;
+  readonly clientHeight?: number;
 }
 
 /** A part of the timeline, s. */
@@ -93,11 +94,13 @@ interface Buffering {
   /** How far ahead of the playhead the player wants to load. */
   readonly goal: number;
   readonly live?: LivePlaylist | false | undefined;
+  /** See `Playback.topBitrate`; at normal speed. */
+  readonly topBitrate?: number | undefined;
 }
 
 export function bufferTarget(
   media: Omit<PlayingMedia, "buffered">,
-  { duration, goal, live }: Buffering,
+  { duration, goal, live, topBitrate }: Buffering,
 ): PlayedStream {
   // A live target is the buffer when the newest segment appeared. Taken later, it would fall as the requests lag, and let them lag more.
   const limit = live
@@ -107,6 +110,7 @@ export function bufferTarget(
     durationMs: playingMs(media, duration),
     targetMs: playingMs(media, Math.min(goal, limit)),
     ...(live && { windowMs: Math.max(MIN_WINDOW, live.window) * second }),
+    ...(topBitrate && { topBitrate: (topBitrate * second) / playingMs(media, 1) }),
   };
 }
 
@@ -127,7 +131,7 @@ interface LoadTimes {
  * real times are used until the connection was measured, and for a body that was slower without any peer.
  */
 export function loadTimes(real: LoadTimes, bytes: number, bandwidth: Line | undefined): LoadTimes {
-  if (!bandwidth) return real;
+  if (!bandwidth || bandwidth.isDirect) return real;
   const { end } = real;
   const estimated = end - (bytes * second) / bandwidth.bytesPerSecond;
   const first = bandwidth.hasPeers === false ? Math.min(real.first, estimated) : estimated;

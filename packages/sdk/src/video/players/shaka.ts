@@ -26,6 +26,7 @@ import type {
 import { ShakaBypasses } from "./shaka-bypasses.ts";
 import { ShakaSegmentLoad } from "./shaka-loader.ts";
 import { ShakaQuality } from "./shaka-quality.ts";
+import { topBitrateOf } from "./top-bitrate.ts";
 
 export type { SegmentSource, ShakaLibrary, ShakaPlayer };
 
@@ -254,7 +255,8 @@ function targetOf(player: ShakaPlayer, { segment, stream }: ShakaContext = {}): 
   if (!segment || !media || goal === undefined) return {};
   const [start, end] = [segment.getStartTime(), segment.getEndTime()];
   const range = streamOf(player).live && player.seekRange?.();
-  if (!range) return bufferTarget(media, { duration: end - start, goal });
+  const buffering = { duration: end - start, goal, topBitrate: topBitrate(player) };
+  if (!range) return bufferTarget(media, buffering);
   const index = stream?.segmentIndex;
   let newestStart = start;
   for (let at = index?.find(end) ?? Number.NaN; at >= 0 && newestStart < start + goal; at++) {
@@ -263,11 +265,21 @@ function targetOf(player: ShakaPlayer, { segment, stream }: ShakaContext = {}): 
     newestStart = Math.max(start, next.getStartTime());
   }
   return bufferTarget(media, {
-    duration: end - start,
-    goal,
+    ...buffering,
     // Shaka extends its index by a timer, on average half a segment late.
     live: { newestStart: newestStart + (end - start) / 2, window: end - range.start },
   });
+}
+
+function topBitrate(player: ShakaPlayer): number {
+  const { enabled, restrictions, restrictToElementSize } = player.getConfiguration?.().abr ?? {};
+  const { maxHeight = Number.POSITIVE_INFINITY, maxBandwidth = Number.POSITIVE_INFINITY } =
+    restrictions ?? {};
+  const allowed = (player.getVariantTracks?.() ?? []).filter(({ active, bandwidth, height }) =>
+    enabled ? bandwidth <= maxBandwidth && (height ?? 0) <= maxHeight : active,
+  );
+  const { clientHeight = 0 } = player.getMediaElement() ?? {};
+  return topBitrateOf(allowed, restrictToElementSize && clientHeight * devicePixelRatio);
 }
 
 /** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */

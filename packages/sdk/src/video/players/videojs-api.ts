@@ -1,4 +1,5 @@
 import type { PlayingMedia } from "./segment-source.ts";
+import type { Rendition } from "./top-bitrate.ts";
 
 /** The parts of a Video.js player that are used here. */
 export interface VideojsPlayer {
@@ -42,6 +43,10 @@ export interface Vhs {
   /** Runs the page's hooks, then sends the request. */
   xhr: (options: VhsRequestOptions, callback: (error: unknown, request: VhsRequest) => void) => VhsRequest;
   on?(type: "dispose", listener: () => void): void;
+  /** A quality menu disables all but the chosen one. */
+  readonly representations?: () => readonly (Rendition & { enabled(): boolean })[];
+  readonly limitRenditionByPlayerDimensions?: boolean;
+  readonly useDevicePixelRatio?: boolean;
   readonly source_?: { readonly src?: unknown };
   readonly playlistController_?: VhsController;
   /** Its name in Video.js 7. */
