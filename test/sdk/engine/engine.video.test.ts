@@ -171,30 +171,6 @@ test("a viewer's interest goes without repeating to a peer that serves it, unles
 });
 
 // A track is known only from the second segment in a row, and the buffer is shortest before that.
-test("uploads wait while the origin sends a segment that has no time to spare, even before its track is known", () => {
-  const stage = new Stage();
-  stage.add(VIDEO, [0]);
-  stage.meet(A, { content: VIDEO, wants: true });
-  let request = 0;
-  const upload = () =>
-    of(
-      stage.receives(A, {
-        type: "request",
-        handle: 1,
-        request: ++request,
-        piece: 0,
-        offset: 0,
-        length: 16_384,
-      }),
-      "read",
-    );
-  assert.equal(upload().length, 1);
-  const segment = { content, resource: 2, end: PIECES * CHUNK, playing: true };
-  const [fetch] = of(stage.want(segment, { firstByteMs: -100, minBytesPerSecond: 500_000 }), "fetch-origin");
-  assert.deepEqual([...upload(), ...of(stage.wait(second), "read")], []);
-  assert.equal(of(stage.originBrings(fetch?.fetch ?? 0, [8, 9, 10, 11], VIDEO), "read").length, 1);
-});
-
 test("an overdue segment spares a full origin while a peer sends, but not for a silent peer or without end", () => {
   const fallsBackAfterMs = (peersFirstMs: number, isSending: boolean) => {
     const long = simContent(1, [16 * CHUNK]);

@@ -12,7 +12,7 @@ interface TracedWorld {
   readonly about: string;
   readonly settings: EventSettings;
   readonly steadyShare?: number;
-  readonly offload?: Goal;
+  readonly goals?: Readonly<Record<string, Goal>>;
 }
 
 const WORLDS: readonly TracedWorld[] = [
@@ -22,31 +22,41 @@ const WORLDS: readonly TracedWorld[] = [
     about: "slow links, and nobody else",
     settings: { links: "slow", kbit: SLOW_KBIT },
     steadyShare: 0,
+    // The first viewers take their links for a full origin, and try peers once.
+    goals: { extraStalledSeconds: "≤ 10" },
   },
-  { name: "bursty-links", about: "bursty links", settings: { links: "bursty" }, offload: "≥ 0.15" },
-  { name: "step-live", about: "links that become fast", settings: { links: "step" }, offload: "≥ 0.3" },
+  {
+    name: "bursty-links",
+    about: "bursty links",
+    settings: { links: "bursty" },
+    goals: { offload: "≥ 0.35" },
+  },
+  {
+    name: "step-live",
+    about: "links that become fast",
+    settings: { links: "step" },
+    goals: { offload: "≥ 0.45" },
+  },
   {
     name: "step-vod",
     about: "links that become fast, on demand",
     settings: { links: "step", video: "vod" },
-    offload: "≥ 0.5",
+    goals: { offload: "≥ 0.6" },
   },
 ];
 
 /** Playback on uneven links, beside the plain player's. */
-export const TRACE_GOALS: readonly GoalWorld[] = WORLDS.map(
-  ({ name, about, settings, offload, ...world }) => ({
-    name,
-    about: `viewers on ${about}`,
-    cpuSeconds: 40,
-    run() {
-      const run = (hasPeers: boolean) =>
-        SEEDS.map((seed) => runTraces({ seed, viewers: 12, hasPeers, ...world }, settings));
-      return withGoals(tracedMetrics(run(true), run(false)), {
-        extraStalledSeconds: "≤ 5",
-        kbitOverNone: "≥ 0.97",
-        ...(offload && { offload }),
-      });
-    },
-  }),
-);
+export const TRACE_GOALS: readonly GoalWorld[] = WORLDS.map(({ name, about, settings, goals, ...world }) => ({
+  name,
+  about: `viewers on ${about}`,
+  cpuSeconds: 40,
+  run() {
+    const run = (hasPeers: boolean) =>
+      SEEDS.map((seed) => runTraces({ seed, viewers: 12, hasPeers, ...world }, settings));
+    return withGoals(tracedMetrics(run(true), run(false)), {
+      extraStalledSeconds: "≤ 5",
+      kbitOverNone: "≥ 0.97",
+      ...goals,
+    });
+  },
+}));

@@ -67,6 +67,6 @@ test("a live buffer keeps 60 % of its mean beside a peer that makes each request
 
 test("a peer whose promise came to nothing is not waited for again", () => {
   const peers = [{ uplink: 4, fate: "only promises", afterMs: 10 * second }] as const;
-  const { shared, plain, message } = both({ ...PLAN, downlink: 1.5, isLive: true, peers });
+  const { shared, plain, message } = both({ ...PLAN, downlink: 2.5, isLive: true, peers });
   assert.ok(shared.fromPeers > 0 && shared.meanBufferMs > 0.9 * plain.meanBufferMs, message);
 });

@@ -339,8 +339,6 @@ export interface Deadline {
   readonly coalesceMs?: number;
   /** Set if the origin is the bottleneck. For this long, pieces that are on their way from peers do not fall back. */
   readonly peersFirstMs?: number | undefined;
-  /** No piece is requested from peers beside the origin, unless that stalls. */
-  readonly isOriginFirst?: boolean | undefined;
   /** Between these times a rising share of the pieces must be on its way, from none to all. The origin sends what is short of that. */
   readonly catchUp?: { readonly fromMs: number; readonly untilMs: number } | undefined;
   /** How long a live segment's blocks may wait for other viewers to announce them. */

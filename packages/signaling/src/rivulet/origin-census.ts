@@ -1,5 +1,5 @@
 /** Fewer viewers do not fill an origin, and may all be on slow links. */
-const MIN_BLAMING = 4;
+const MIN_BLAMING = 3;
 /** Up to this share, viewers who find the origin slow are limited by their own links. */
 const MAX_BLAMING_SHARE = 3 / 4;
 /** A flash crowd: so many viewers have joined in about this time, and are this share of the audience. */

@@ -199,10 +199,18 @@ test("a link on which peers are hardly faster than the origin does not wait as f
   assert.equal(peersFirstMs(500), 1450);
 });
 
-test("an origin that seems too slow is spared, unless slower peers make segments late", () => {
+test("a full origin is spared, unless slower peers make segments late", () => {
   const origin = { bytesPerSecond: 250_000, firstByteMs: 0 };
   const isSpared = (peersMs: number, earlyMs: number) => {
-    const facts = segmentFacts({ ...LIVE, origin, aloneMs: 4000, isSharing: true, peersMs, earlyMs });
+    const facts = segmentFacts({
+      ...LIVE,
+      origin,
+      aloneMs: 4000,
+      isSharing: true,
+      isOriginFull: true,
+      peersMs,
+      earlyMs,
+    });
     return (segmentDeadline(facts, SMALL_AUDIENCE).peersFirstMs ?? 0) > 0;
   };
   assert.deepEqual([isSpared(3000, 1000), isSpared(5000, 0), isSpared(5000, 1000)], [true, true, false]);

@@ -65,7 +65,12 @@ function drawTurns(
   if (options.seedsLive || !(isLarge || isSplit)) return;
   const bytes = want.end - want.start;
   const streamBytesPerSecond = (bytes * second) / (want.segment?.durationMs || Number.POSITIVE_INFINITY);
-  const provenBytesPerSecond = uplink.provenBytesPerSecond(MIN_COPIES * streamBytesPerSecond);
+  const isFar = arePeersFar(state);
+  // To near peers, a low rate without a queue shows only a connection's slow start. Split segments would never correct it.
+  const provenBytesPerSecond = Math.max(
+    uplink.provenBytesPerSecond(MIN_COPIES * streamBytesPerSecond),
+    isFar || isLarge ? 0 : uplink.bytesPerSecond,
+  );
   const bytesPerSecond = uploadAllowed ? Math.min(provenBytesPerSecond, state.uploadBytesPerSecond) : 0;
   const uploadMs = isSplit ? (bytes * second) / bytesPerSecond : 0;
   // A whole segment's request is never cancelled for a peer's, which would start the backoff.
@@ -77,7 +82,7 @@ function drawTurns(
       blocks: blocks.length,
       uploadMs,
       isLarge,
-      isFar: arePeersFar(state),
+      isFar,
       isWholeOnly: want.isWholeOnly || origin.ignoresRanges,
       backoffMs,
     },
@@ -158,22 +163,6 @@ export function onSegmentFallback(
 
 function hasLateSegment({ transfer, lateAt }: OpenContent, now: number): boolean {
   return transfer.wants.playing && lateAt !== undefined && now >= lateAt;
-}
-
-/** An uplink this many times as fast as the origin delays nothing. Nor is the origin then limited by our own link. */
-const SAFE_UPLINK_RATIO = 3;
-
-/**
- * True while uploads have to wait: the origin is sending a segment that has no time to spare, and they would delay its
- * acknowledgements. On a link that barely carries the video, that halves the download rate.
- */
-export function isPlaybackAtRisk({ contents, uplink, now }: EngineState): boolean {
-  return [...contents.values()].some((open) => {
-    const { origin, wants } = open.transfer;
-    const deadline = origin.count > 0 && wants.playing && wants.newest?.want.deadline;
-    if (!deadline || uplink.bytesPerSecond >= SAFE_UPLINK_RATIO * deadline.minBytesPerSecond) return false;
-    return deadline.firstByteMs < 0 || hasLateSegment(open, now);
-  });
 }
 
 /** If the first segment takes longer, the origin may be at fault, and peers are needed. */

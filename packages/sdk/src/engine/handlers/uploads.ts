@@ -9,7 +9,6 @@ import { type UploadRequest, yields } from "../peers/upload-queue.ts";
 import { admits, type EngineState, newId, paceUploads, report, send } from "../state.ts";
 import { strike } from "./connections.ts";
 import { onLost } from "./downloads.ts";
-import { isPlaybackAtRisk } from "./segments.ts";
 import { bridgeOf } from "./sharing.ts";
 import { probeIfDue } from "./uplink-probes.ts";
 
@@ -60,7 +59,7 @@ const TIMER_MS = 1;
 /** Reads the next requests from the store while the token bucket allows. Returns when it allows more. */
 export function serveUploads(state: EngineState): number {
   const { now, options, waiting, bucket, uplink } = state;
-  if (waiting.size === 0 || isPlaybackAtRisk(state)) return Number.POSITIVE_INFINITY;
+  if (waiting.size === 0) return Number.POSITIVE_INFINITY;
   if (now < state.serveAt) return state.serveAt;
   state.serveAt = 0;
   if (options.shedAfterMs < Number.POSITIVE_INFINITY) shedOldRequests(state);

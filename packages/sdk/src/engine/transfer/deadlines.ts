@@ -91,7 +91,6 @@ export interface DueWindow {
   readonly since: number;
   /** See `Deadline`. */
   readonly peersFirstMs?: number | undefined;
-  readonly isOriginFirst?: boolean | undefined;
   readonly coalesceMs?: number | undefined;
   /** A player's segment of which no range may be requested; see `Want.isWholeOnly`. */
   readonly isWholeOnly?: boolean | undefined;
@@ -151,7 +150,6 @@ export function duePieces(
       stallMs,
       hasFixedStart,
       peersFirstMs,
-      isOriginFirst,
       coalesceMs,
     } = want.deadline;
     const end = readAheadEnd(active);
@@ -174,7 +172,6 @@ export function duePieces(
       since,
       kind,
       peersFirstMs,
-      isOriginFirst,
       coalesceMs,
       isWholeOnly: want.playing && want.isWholeOnly,
       ...(stream && { stream }),

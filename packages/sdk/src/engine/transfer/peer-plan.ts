@@ -261,8 +261,7 @@ class UnrequestedPieces {
     if (stale || retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;
     if (window.peersFirstMs) return false;
-    const isOriginFirst = window.isOriginFirst || transfer.wants.isLeftToOrigin(piece);
-    if (isOriginFirst && origin.deliveryMs(0, context) < MAX_LEAD_MS) return true;
+    if (transfer.wants.isLeftToOrigin(piece) && origin.deliveryMs(0, context) < MAX_LEAD_MS) return true;
     const originMs = origin.deliveryMs(this.#index.bytesBefore[at] as number, context);
     const next = this.#originNext(piece);
     if (next === undefined) return peerMs > Math.max(originMs, this.#fallbackAt(one) - context.now);

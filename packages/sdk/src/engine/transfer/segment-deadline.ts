@@ -53,7 +53,6 @@ export function segmentDeadline(segment: SegmentFacts, audience: Audience): Dead
     stallMs: STALL_MS,
     ...(live && { coalesceMs: LIVE_COALESCE_MS[audience.size === "small" ? "small" : "large"] }),
     ...(waitMs > 0 && catchesUp(segment, audience) && { catchUp }),
-    ...(isBehindRamp(segment) && { isOriginFirst: true }),
     peersFirstMs: audience.size === "small" ? peersFirst.small : longestMs,
     turnsMs: Math.min(
       MAX_TURNS_MS,
@@ -87,14 +86,6 @@ export function segmentLateMs(limits: PlayerLimits): number {
   const budgetMs = segmentBudgetMs(limits);
   const { dueInMs, timeoutMs = dueInMs } = limits;
   return budgetMs + Math.min(MAX_OVERRUN_MS, (Math.min(dueInMs, timeoutMs) - budgetMs) / 2);
-}
-
-/**
- * A VOD buffer rises too slowly, although the origin alone keeps up with playback. Peers that race the origin may be the cause:
- * on a full downlink, each chunk that loses delays the segment.
- */
-function isBehindRamp({ live, isVideo, floorBudgetMs, aloneMs, durationMs = 0 }: SegmentFacts): boolean {
-  return !live && isVideo && floorBudgetMs === 0 && aloneMs > 0 && aloneMs < KEEPS_UP_SHARE * durationMs;
 }
 
 // The fallback
