@@ -141,6 +141,10 @@ describe("A browser that never gives its estimate", () => {
     replacing(
       navigator.storage,
       { member: "estimate", value: () => new Promise<never>(() => undefined) },
-      () => page(newDatabase())([0]),
+      () => {
+        const { setTimeout } = window;
+        const sooner = (run: () => void, ms = 0) => setTimeout(run, ms / 100);
+        return replacing(window, { member: "setTimeout", value: sooner }, () => page(newDatabase())([0]));
+      },
     ));
 });

@@ -26,7 +26,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/roundRect in platform\/origin\/range-preflight/, "a feature test"],
   [/^\?\.(trustedTypes|createPolicy) in platform\/trusted-url/, "called with ?."],
   [
-    /^\?\.(rangeStart|rangeEnd|audioTracks|streaming|presentationTime) in video\/players\//,
+    /^\?\.(rangeStart|rangeEnd|audioTracks|streaming|presentationTime|maxHeight) in video\/players\//,
     "members of a player's objects, not of the browser",
   ],
   [

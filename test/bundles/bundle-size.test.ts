@@ -41,7 +41,7 @@ const BUDGETS = {
   early: 8_700,
   stored: 6_600,
   watched: 7_650,
-  videojs: 5_300,
+  videojs: 5_450,
   native: 6_300,
   chain: 7_850,
   ipfs: 24_800,

@@ -1,16 +1,38 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeAudienceMessage } from "#signaling/services/reports/exchange-messages.ts";
+import {
+  decodeAudienceMessage,
+  encodeAudienceMessage,
+} from "#signaling/services/reports/exchange-messages.ts";
 import { AudienceStage } from "../support/signaling/audience-stage.ts";
 import { fixture, withoutAdditions } from "./fixture.ts";
 
 const released = fixture<Record<"report" | "part" | "inherit", string>>("reports");
 
+function sentPart({ audience }: AudienceStage): string {
+  const part = audience.part({ period: "hour" });
+  return encodeAudienceMessage(JSON.parse(released.part).from, { type: "part", id: 1, part });
+}
+
 test("a released page's report gives the sums that a released process expects", () => {
   const stage = new AudienceStage();
   stage.text(stage.page().connection, released.report);
   const { part } = JSON.parse(released.part);
-  assert.deepEqual(withoutAdditions(stage.audience.part({ period: "hour" }), part), part);
+  assert.deepEqual(withoutAdditions(JSON.parse(sentPart(stage)).part, part), part);
+});
+
+test("a later fallback reason reaches processes that know it, in tallies of the released length", () => {
+  const stage = new AudienceStage();
+  const report = { ...JSON.parse(released.report), originBytes: { "low-bandwidth": 700 } };
+  stage.text(stage.page().connection, JSON.stringify(report));
+  const [{ part }, expected] = [sentPart(stage), released.part].map((text) => JSON.parse(text));
+  const { length } = expected.part.rows[0].tally;
+  assert.deepEqual([part.rows[0].tally.length, part.series[0][1].length], [length, length]);
+  const received = decodeAudienceMessage(sentPart(stage))?.message;
+  assert.ok(received?.type === "part");
+  assert.deepEqual(received.part, stage.audience.part({ period: "hour" }));
+  const { totals } = stage.audience.status({ period: "hour" }, [received.part]);
+  assert.equal(totals.originBytes["low-bandwidth"], 700);
 });
 
 test("the sums that a released process sends or hands over count", () => {

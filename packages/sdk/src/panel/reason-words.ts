@@ -83,7 +83,7 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
   "low-bandwidth": {
     label: "Langsame Verbindung",
     why: "Der Zuschauer hatte keine Bandbreite für Peers übrig.",
-    advice: "Kein Fehler. Mit einer niedrigeren höchsten Qualitätsstufe teilen mehr Zuschauer.",
+    advice: "Ist dieser Anteil groß, die Qualitätsstufe auf die Größe des Players begrenzen.",
   },
 };
 

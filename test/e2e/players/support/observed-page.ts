@@ -29,6 +29,8 @@ export interface Observed {
   readonly uncaught: readonly string[];
   /** The playlists that requests to the source `recording` have named. */
   readonly playlists: readonly string[];
+  /** Likewise, their values of `playback.topBitrate`. */
+  readonly topBitrates: readonly number[];
 }
 
 export interface Observer {
@@ -46,6 +48,7 @@ function fail(): never {
 
 const { keys } = Headers.prototype;
 const playlists = new Set<string>();
+const topBitrates = new Set<number>();
 const prefetching = new Set<string>();
 const uncaught = new Set<string>();
 const fetching = (fetch: SegmentSource["fetch"]): SegmentSource => ({ fetch, line: undefined });
@@ -56,6 +59,7 @@ const SOURCES = {
   recording: () => ({
     ...fetching((url, init) => {
       for (const set of [playlists, prefetching]) set.add(String(init?.playback?.playlist));
+      if (init?.playback?.topBitrate) topBitrates.add(init.playback.topBitrate);
       return fetch(url, init);
     }),
     pausePrefetch: (playlist) => void prefetching.delete(String(playlist)),
@@ -118,6 +122,7 @@ let run: { readonly running: Running; readonly video: HTMLVideoElement; observed
 window.observer = {
   async start({ player, source, timeoutMs = 60_000, isReactive, listenerThrows }) {
     playlists.clear();
+    topBitrates.clear();
     prefetching.clear();
     uncaught.clear();
     const video = document.body.appendChild(document.createElement("video"));
@@ -140,6 +145,7 @@ window.observer = {
       untilFailure,
       uncaught: [...uncaught].sort(),
       playlists: [...playlists],
+      topBitrates: [...topBitrates],
     });
     run = { running, video, observed };
   },

@@ -157,3 +157,32 @@ test("the estimate follows a sharp drop within a second", () => {
   respond(1000, 62_500);
   assert.equal(rate(), 62_500);
 });
+
+test("what the viewer's own uploads cost the origin lowers only the fallback's rate, until a segment is late", () => {
+  const { estimator, respond, rate } = estimating();
+  const segment = { dueInMs: 0, durationMs: 4000, lengthBytes: 2_000_000 };
+  respond(1000, 3_000_000);
+  for (let step = 0; step < 10; step++) {
+    estimator.onEvent({ type: "uploaded", peer: peerNo(1), bytes: 100_000 });
+    respond(400, 300_000);
+  }
+  estimator.segmentEnded(segment);
+  assert.deepEqual([rate(), estimator.headroom.isLow], [3_000_000, false]);
+  assert.ok((estimator.origin?.bytesPerSecond ?? 0) < 800_000);
+  estimator.segmentEnded(segment, true);
+  assert.deepEqual([rate() < 800_000, estimator.headroom.isLow], [true, true]);
+});
+
+test("beside a full origin, peers that cannot be measured again count with their best rate", () => {
+  const { estimator, now, wait, during, peers } = estimating();
+  for (const bytesPerSecond of [1_000_000, 100_000]) {
+    during(1000, bytesPerSecond, peers);
+    estimator.swarm.loaded(bytesPerSecond, false, now());
+  }
+  estimator.headroom.isOriginFull = true;
+  assert.equal(estimator.ofPeers, 150_000);
+  wait(11_000);
+  assert.equal(estimator.ofPeers, 1_500_000);
+  estimator.headroom.isOriginFull = false;
+  assert.equal(estimator.ofPeers, 150_000);
+});

@@ -151,3 +151,25 @@ for (const [what, path, options, uploads, wakes] of [
     await joined("c");
     assert.equal(events.wakes, wakes);
   });
+
+test("a page without bandwidth to spare is listed to nobody and refuses offers, until the origin turns out to be full", async (t) => {
+  const { page, sent, events, receive } = await open(t);
+  const [content] = page.presence.swarms.keys();
+  const [from, dial] = ["1".repeat(32), "2".repeat(16)];
+  const offer = () => receive({ type: "introduce", from, content, dial, signal: { type: "offer" } });
+  const peers = (more = {}) =>
+    receive({ type: "peers", content, peers: [{ peer: from }], members: 2, ...more });
+  const announce = { type: "announce", content, want: 16, complete: false, slowOrigin: true };
+  const refusal = { type: "introduce", to: from, content, dial, signal: { type: "refuse" } };
+  await offer();
+  sent.length = events.wakes = 0;
+
+  page.presence.measured({ dueInMs: 0, durationMs: 4000, lengthBytes: 400_000 }, 3000);
+  await offer();
+  await peers();
+  assert.deepEqual(sent.splice(0), [{ ...announce, free: 0 }, refusal, refusal]);
+  assert.deepEqual([events.wakes, page.presence.queued], [0, []]);
+
+  await peers({ originFull: true });
+  assert.deepEqual([sent[0], events.wakes], [announce, 1]);
+});

@@ -18,8 +18,8 @@ type Batch = ReadonlyMap<string, RecordWrite>;
 /** A write reads the index and the browser's estimate again after this share of the quota was written, or after this time. */
 const RECOUNT_SHARE = 1 / 4;
 const RECOUNT_MS = 1 * minute;
-/** How long a write waits for the browser's estimate. */
-const ESTIMATE_MS = 1 * second;
+/** How long a write waits for the browser's estimate. Measuring the quota takes seconds on a busy device. */
+const ESTIMATE_MS = 10 * second;
 /** When the store is full, files that are larger than its quota keep this share of it. */
 const OVERSIZED_SHARE = 1 / 4;
 

@@ -9,7 +9,7 @@ import type { HandedRow } from "./ledger.ts";
 import { type Place, type Publicity, siteName } from "./names.ts";
 import type { Stratum } from "./strata.ts";
 import type { Part } from "./summary.ts";
-import { TALLY_LENGTH } from "./tally.ts";
+import { emptyTally, FIRST_TALLY_LENGTH, type Tally } from "./tally.ts";
 import { SUMS_LENGTH } from "./verdict.ts";
 
 /** Processes of another version add up separately. It covers the layouts of `Tally` and of `sumsOf`. */
@@ -41,7 +41,23 @@ export type AudienceMessage =
     };
 
 export function encodeAudienceMessage(from: ProcessId, message: AudienceMessage): string {
-  return JSON.stringify({ v: AUDIENCE_VERSION, from, ...message }).replaceAll(FILE_SITE.own, FILE_SITE.sent);
+  const text = JSON.stringify({ v: AUDIENCE_VERSION, from, ...message }, splitTallies);
+  return text.replaceAll(FILE_SITE.own, FILE_SITE.sent);
+}
+
+/** The fields that hold `Steps`. */
+const STEPS_FIELDS = ["series", "hour", "day"];
+
+/** Sends a tally's later slots beside it, where earlier releases ignore them: in `more` of a row, and last in a step. */
+function splitTallies(field: string, value: unknown): unknown {
+  const split = (whole: Tally) => {
+    const [tally, more] = [whole.slice(0, FIRST_TALLY_LENGTH), whole.slice(FIRST_TALLY_LENGTH)];
+    return more.some(Boolean) ? { tally, more } : { tally };
+  };
+  if (STEPS_FIELDS.includes(field) && Array.isArray(value))
+    return (value as Steps).map(([at, whole]) => [at, ...Object.values(split(whole))]);
+  const { tally }: { tally?: Tally } = Object(value);
+  return tally ? { ...(value as object), ...split(tally) } : value;
 }
 
 /** Undefined for anything else: other versions and other programs may use the same backplane. */
@@ -89,7 +105,7 @@ function part({
 }: JsonRecord): Part {
   const row = (value: unknown) => {
     const fields = record(value);
-    return { ...named(fields), viewers: number(fields.viewers), tally: numbers(fields.tally, TALLY_LENGTH) };
+    return { ...named(fields), viewers: number(fields.viewers), tally: tally(fields.tally, fields.more) };
   };
   return {
     rows: list(rows, row),
@@ -138,7 +154,13 @@ function history(value: unknown): HandedRow["steps"] {
 }
 
 function steps(value: unknown): Steps {
-  return pairs(value, number, (tally) => numbers(tally, TALLY_LENGTH));
+  return list(value, tuple).map(([at, first, more]) => [number(at), tally(first, more)]);
+}
+
+/** A later release may send further slots. */
+function tally(first: unknown, more: unknown = []): Tally {
+  const sent = [...numbers(first, FIRST_TALLY_LENGTH), ...list(more, number)];
+  return emptyTally().map((_, at) => sent[at] ?? 0);
 }
 
 function pairs<A, B>(value: unknown, first: (one: unknown) => A, last: (one: unknown) => B): [A, B][] {

@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "#test/support/client/stream-site.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+
+/** No link carries the first bit rate, and any the second. */
+const [TOO_HIGH, LOW] = [1e15, 1];
+const upTo = (topBitrate: number, segments: readonly TestSegment[]) =>
+  segments.map((segment) => ({ ...segment, durationMs: 2000, topBitrate }));
+
+for (const hashes of ["service", "manifest"] as const)
+  test(`with hashes from a ${hashes}, an engine leaves segments to the player while bandwidth is short`, async (t) => {
+    const site = await openStreamSite(t, hashes === "service" ? {} : undefined);
+    const film = site.film("/film", 7);
+    if (hashes === "manifest") await site.listBeside("/film", film);
+    const playlist = "/film/index.m3u8";
+    const [holder, viewer] = [site.viewer(), site.viewer()];
+    const { rivulet } = viewer;
+    await holder.load(playlist, film);
+
+    await viewer.load(playlist, upTo(TOO_HIGH, film.slice(0, 1)));
+    await waitFor(() => rivulet.stats.peers.length > 0);
+    site.origin.log.reset();
+    await viewer.play(playlist, upTo(TOO_HIGH, film.slice(1, 4)));
+    assert.deepEqual(rivulet.sharing, { downloads: false, uploads: false, because: ["bandwidth"] });
+    assert.deepEqual(
+      site.origin.log.requests().map(({ path, headers }) => [path, headers.range]),
+      film.slice(1, 4).map(({ path }) => [path, undefined]),
+    );
+    assert.deepEqual(
+      [rivulet.stats.peerBytes, rivulet.stats.originReasons?.["low-bandwidth"]],
+      [0, 4 * SEGMENT_BYTES],
+    );
+    assert.equal(rivulet.line?.isDirect, true);
+
+    await viewer.play(playlist, upTo(LOW, film.slice(4)));
+    assert.deepEqual(site.copies(film.slice(4)), [1, 0, 0]);
+    assert.deepEqual([rivulet.sharing.because, rivulet.line?.isDirect], [[], undefined]);
+
+    await viewer.play(playlist, upTo(TOO_HIGH, film.slice(5)));
+    assert.deepEqual(
+      [rivulet.sharing.because, site.copies(film.slice(5))],
+      [["bandwidth"], [0, 0]],
+      "from the store",
+    );
+  });

@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { seededRandom } from "@rivulet/sdk/protocol";
+import { DEFAULTS } from "#signaling/config/assemble.ts";
+import { Directory } from "#signaling/rivulet/directory.ts";
+import { formatMember, hasNews, parseMember } from "#signaling/rivulet/member-entry.ts";
+import { randomPeers } from "#signaling/rivulet/peer-selection.ts";
+import { contentNo, identity } from "../../support/signaling/identities.ts";
+
+function audience() {
+  const directory = new Directory(DEFAULTS, randomPeers(seededRandom(1)));
+  let now = 0;
+  /** Whether the response says that the origin is full. */
+  const announce = (
+    n: number,
+    slowOrigin?: boolean,
+    { swarm = 0, afterMs = 5000, siteGroup = undefined as string | undefined } = {},
+  ) => {
+    now += afterMs;
+    const who = { peer: identity(n).peer, address: `10.0.${n}.1`, group: "", isSuperPeer: false, siteGroup };
+    const message = { content: contentNo(swarm), want: 1, complete: false, slowOrigin };
+    const result = directory.announce(who, message, now);
+    assert.ok(result.outcome === "listed");
+    return result.originFull === true;
+  };
+  return { directory, announce };
+}
+
+test("the origin is full while at least three viewers blame it, and they are over three quarters", () => {
+  const { directory, announce } = audience();
+  assert.deepEqual([announce(1, true), announce(2, true), announce(3, true)], [false, false, true]);
+  assert.equal(announce(4), true, "a released page does not count");
+  assert.equal(announce(3), true, "nor does an announce without it change a viewer's finding");
+  assert.equal(announce(5, false), false);
+  directory.forget(identity(5).peer);
+  assert.equal(announce(1, true), true);
+  assert.equal(announce(2, false), false);
+});
+
+test("a viewer's largest swarm decides, because a low rendition's has only slow viewers", () => {
+  const { announce } = audience();
+  for (const n of [1, 2]) announce(n, false);
+  for (const n of [3, 4, 5]) announce(n, true);
+  for (const n of [3, 4, 5]) assert.equal(announce(n, true, { swarm: 1 }), false);
+});
+
+test("a flash crowd counts as filling the origin while it joins, and a large steady audience does not", () => {
+  const { announce } = audience();
+  const crowd = Array.from({ length: 200 }, (_, n) => announce(n, false, { afterMs: 300 }));
+  assert.deepEqual([crowd.indexOf(true), crowd.lastIndexOf(false)], [9, 8]);
+  const later = Array.from({ length: 40 }, (_, n) => announce(200 + n, false, { afterMs: 1000 }));
+  assert.deepEqual(later.slice(10), Array(30).fill(false));
+});
+
+test("a slow viewer in a site group is told to use its peers, and does not count for the others", () => {
+  const { announce } = audience();
+  for (const n of [1, 2, 3]) assert.equal(announce(n, true, { siteGroup: "office" }), true);
+  assert.equal(announce(4, true), false);
+});
+
+test("other processes learn a viewer's finding", () => {
+  const { directory, announce } = audience();
+  const [slow, fast] = [true, false].map((slowOrigin) => {
+    announce(1, slowOrigin);
+    return directory.member(identity(1).peer, contentNo(0));
+  });
+  assert.ok(slow && fast && hasNews(slow, fast));
+  const received = [slow, fast].map((one) => parseMember(formatMember(one, 1e6), "other" as never, 0));
+  assert.deepEqual(
+    received.map((one) => one?.blamesOrigin),
+    [true, false],
+  );
+});
