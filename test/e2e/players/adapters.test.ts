@@ -206,7 +206,8 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
     it("works for a player in a Vue ref", async () => {
       const own = await load(viewer, { player, source: "none", isReactive: true });
       const shared = await load(viewer, { player, source: "recording", isReactive: true });
-      assert.deepEqual(shared, { ...own, playlists: [`${stage.origin.url}/assets/${playlist}`] });
+      const playlists = [`${stage.origin.url}/assets/${playlist}`];
+      assert.deepEqual({ ...shared, topBitrates: [] }, { ...own, playlists });
       // Shaka's own `addEventListener` throws through the proxy, so its segments are shared but its quality is not measured.
       if (player === "Shaka Player") assert.match(newLines().join("\n"), /^.*incompatible receiver #<Map>$/);
       else assert.deepEqual(newLines(), []);

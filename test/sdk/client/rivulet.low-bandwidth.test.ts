@@ -34,13 +34,13 @@ for (const hashes of ["service", "manifest"] as const)
     assert.equal(rivulet.line?.isDirect, true);
 
     await viewer.play(playlist, upTo(LOW, film.slice(4)));
-    assert.deepEqual(site.copies(film.slice(4)), [1, 0, 0]);
+    assert.equal(rivulet.stats.peerBytes, 2 * SEGMENT_BYTES, "the first segment shows that there is room");
     assert.deepEqual([rivulet.sharing.because, rivulet.line?.isDirect], [[], undefined]);
 
     await viewer.play(playlist, upTo(TOO_HIGH, film.slice(5)));
     assert.deepEqual(
-      [rivulet.sharing.because, site.copies(film.slice(5))],
-      [["bandwidth"], [0, 0]],
+      [rivulet.sharing.because, rivulet.stats.storeBytes],
+      [["bandwidth"], 2 * SEGMENT_BYTES],
       "from the store",
     );
   });

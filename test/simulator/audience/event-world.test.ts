@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { casesOf, fullTest } from "../../support/full.ts";
 import { type EventSettings, eventWorld, FULL_ORIGIN_KBIT } from "./event-world.ts";
-import { measure } from "./measure.ts";
+import { mean, measure } from "./measure.ts";
 import { Show } from "./show.ts";
 
 function run(viewers: number, settings: EventSettings, hasPeers = true, seed = 1) {
@@ -27,12 +27,14 @@ fullTest(
   "where the origin cannot send one copy of the best rendition, viewers still gain, and do not flap",
   () => {
     const settings = { originMbit: 1.2, seconds: 240 };
-    const { players, offload, meanMbit } = run(3, settings);
-    // With three viewers, single seeds range from 0.23 to 0.46.
-    const offloads = [offload, ...[2, 3, 4, 5].map((seed) => run(3, settings, true, seed).offload)];
-    assert.ok(offloads.reduce((sum, one) => sum + one) / offloads.length > 0.25, `${offloads}`);
-    assert.ok(meanMbit > 1.25 * run(3, settings, false).meanMbit, `${meanMbit}`);
-    for (const { renditions, downSwitches } of players) assert.ok(downSwitches <= 4, renditions.join(""));
+    // With three viewers, single seeds have offloads from 0.24 to 0.44, and 1.2 to 2.1 times the plain bit rate.
+    const runs = (hasPeers: boolean) => [1, 2, 3, 4, 5].map((seed) => run(3, settings, hasPeers, seed));
+    const [shared, plain] = [runs(true), runs(false)];
+    const offload = mean(shared.map((one) => one.offload));
+    const gain = mean(shared.map((one) => one.meanMbit)) / mean(plain.map((one) => one.meanMbit));
+    assert.ok(offload > 0.25 && gain > 1.4, `${offload}, ${gain}`);
+    for (const { renditions, downSwitches } of shared[0]?.players ?? [])
+      assert.ok(downSwitches <= 4, renditions.join(""));
   },
 );
 

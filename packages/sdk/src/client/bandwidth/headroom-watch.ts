@@ -14,7 +14,7 @@ type WatchParts = Pick<SessionParts, "conditions" | "discovery" | "debug">;
 export class HeadroomWatch implements Hooks {
   readonly #headroom: Headroom;
   readonly #parts: WatchParts;
-  /** Undefined while the player is idle. */
+  /** Undefined while the player is idle, or the origin is fast. */
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
 
@@ -26,7 +26,9 @@ export class HeadroomWatch implements Hooks {
   /** A player has requested a segment, or has got one. */
   played(isAnnounceDue = false): void {
     clearTimeout(this.#timer);
-    this.#timer = this.#isClosed ? undefined : setTimeout(() => this.#rest(), IDLE_MS);
+    const { isLow, blamesOrigin } = this.#headroom;
+    const mayBeLow = (isLow || blamesOrigin) && !this.#isClosed;
+    this.#timer = mayBeLow ? setTimeout(() => this.#rest(), IDLE_MS) : undefined;
     this.#apply();
     if (isAnnounceDue) this.#parts.discovery.announceAgain();
   }
