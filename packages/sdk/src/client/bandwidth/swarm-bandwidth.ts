@@ -3,8 +3,8 @@ import { SendingRate } from "./sending-rate.ts";
 
 /** Peers count for this long after the last byte that was exchanged with them. */
 const SHARING_MS = 1 * minute;
-/** Several segments. */
-const STALE_MS = 10 * second;
+/** Longer than a usual segment. */
+const STALE_MS = 6 * second;
 /** Short transfers are bound by round trips, so the larger segments of a higher rendition come faster. */
 const HEADROOM = 1.5;
 /** After a longer pause between two uploads, nothing had been requested. */
