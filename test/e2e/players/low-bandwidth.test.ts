@@ -3,6 +3,8 @@ import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { LAZY_START_MS } from "#sdk/client/deadlines.ts";
+import { withhold } from "#test/support/withhold.ts";
 import { root } from "../../../scripts/root.mjs";
 import { fullTest } from "../../support/full.ts";
 import { bundlePage } from "../../support/pages/bundle-page.ts";
@@ -22,6 +24,12 @@ declare const window: { readonly observer: Observer };
 const TOO_HIGH = 1e14;
 const NAMES = Array.from({ length: 6 }, (_, at) => `${at}.ts`);
 const SEGMENTS = NAMES.map((_, at) => tsSegment(at, 200_000));
+const NO_LAZY_WAIT = `<script>
+  const { setTimeout: set } = window;
+  // hls.js has timeouts of the same length.
+  const isOurs = () => new Error().stack.includes("rivulet.js");
+  window.setTimeout = (run, ms, ...rest) => set(run, ms === ${LAZY_START_MS} && isOurs() ? 0 : ms, ...rest);
+</script>`;
 const TOKEN = "operator";
 
 test("a viewer without bandwidth to spare sends the plain player's requests, loads no engine, and is counted", async (t) => {
@@ -40,7 +48,7 @@ test("a viewer without bandwidth to spare sends the plain player's requests, loa
     cdn.log.reset();
     const viewer =
       await visit(`<video muted autoplay></video><script src="/hls.js"></script>${scripts}<script>
-      const hls = new Hls();
+      const hls = new Hls({ fragLoadPolicy: { default: { maxTimeToFirstByteMs: 1e5, maxLoadTimeMs: 1e5 } } });
       if (${isCapped}) hls.on(Hls.Events.MANIFEST_PARSED, () => (hls.autoLevelCapping = 0));
       hls.on(Hls.Events.BUFFER_EOS, () => (window.isLoaded = true));
       hls.loadSource("${cdn.url}/video/master.m3u8");
@@ -54,7 +62,11 @@ test("a viewer without bandwidth to spare sends the plain player's requests, loa
   const plain = await watch("");
   const peer = await watch(tags, true);
   await waitForStats(peer.viewer, ({ originReasons }) => (originReasons?.alone ?? 0) > 0);
-  const { viewer, requests } = await watch(tags);
+  // Its first segment outlasts the wait for a lazy start, which begins when it learns of the peer and wakes it.
+  const release = withhold(cdn, (path) => path.endsWith("/0.ts"));
+  const watching = watch(NO_LAZY_WAIT + tags);
+  await waitForStats(peer.viewer, (stats) => stats.peer !== "").finally(release);
+  const { viewer, requests } = await watching;
 
   assert.deepEqual(requests, plain.requests);
   const bytes = SEGMENTS.reduce((sum, { byteLength }) => sum + byteLength, 0);

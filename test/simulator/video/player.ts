@@ -138,7 +138,7 @@ export class SimPlayer {
     }
     if (options.loadEngine) this.#onHeadroom(true);
     if (options.loadEngine === undefined) this.#startEngine();
-    else queue.after(LAZY_START_MS, () => this.#loadEngine());
+    else queue.after(LAZY_START_MS, () => this.#loadEngineOnceStarted());
     this.#loadWhenDue();
   }
 
@@ -249,6 +249,12 @@ export class SimPlayer {
     };
     const buffering = { duration: ladder.segmentMs / second, goal: maxBufferMs / second, live };
     return bufferTarget({ currentTime: 0, playbackRate: 1 }, buffering).targetMs ?? maxBufferMs;
+  }
+
+  /** A first segment that is still loading has yet to show the bandwidth. */
+  #loadEngineOnceStarted(): void {
+    if (this.#emptyAt !== undefined) this.#loadEngine();
+    else if (!this.hasEnded) this.#queue.after(ABANDON_CHECK_MS, () => this.#loadEngineOnceStarted());
   }
 
   #loadEngine(): void {

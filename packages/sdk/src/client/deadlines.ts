@@ -134,6 +134,8 @@ export const BEGIN_MS = 2 * second;
 
 /** A lazy start waits no longer for a player to get ahead of playback: the bandwidth may be too low for that. */
 export const LAZY_START_MS = 10 * second;
+/** It waits this much longer for a first segment, which on a slow link would have to share the bandwidth with scripts. */
+export const FIRST_SEGMENT_MS = 60 * second;
 
 /** The engine's scripts, compressed. */
 const ENGINE_BYTES = 200_000;

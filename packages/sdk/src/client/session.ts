@@ -147,18 +147,15 @@ export class Session implements PluginSession {
     if (!playback || !isSegment(request)) return this.#fetch(request);
     this.#headroom.played();
     const { isBandwidthLow } = this.parts.conditions;
-    // Without bandwidth to spare, only the store is of use. Looking up a live segment would cost a request.
-    const response = !isBandwidthLow
-      ? await this.#fetch(request)
-      : playback.live
-        ? undefined
-        : await this.#fetch({
-            ...request,
-            playback: afterSetup(playback, playback.dueInMs),
-            isStoreOnly: true,
-          });
+    const response = await (isBandwidthLow ? this.#fetchStored(request, playback) : this.#fetch(request));
     if (isVideoSegment(playback)) this.#isDirect = isBandwidthLow && !response;
     return response;
+  }
+
+  /** Without bandwidth to spare, only the store is of use. Looking up a live segment would cost a request. */
+  async #fetchStored(request: PlainGet, playback: Playback): Promise<Response | undefined> {
+    if (playback.live) return undefined;
+    return this.#fetch({ ...request, playback: afterSetup(playback, playback.dueInMs), isStoreOnly: true });
   }
 
   async #fetch(request: PlainGet): Promise<Response | undefined> {

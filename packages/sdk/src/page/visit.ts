@@ -3,6 +3,7 @@ import {
   BEGIN_MS,
   engineBufferMs,
   engineLoadMs,
+  FIRST_SEGMENT_MS,
   fixedWaitMs,
   LAZY_START_MS,
   startTimeoutMs,
@@ -11,7 +12,7 @@ import { debugSetting } from "../client/debug/debug-log.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { pageStorage } from "../client/page-storage.ts";
 import type { PlayerState } from "../client/quality/measured-media.ts";
-import type { RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
+import { isVideoSegment, type RivuletRequestInit, type SegmentDetails } from "../client/segments/playback.ts";
 import { removeFromWatchList } from "../client/segments/stored/watch-list.ts";
 import { setupWaitMs } from "../client/setup-wait.ts";
 import { warnInConsole } from "../platform/console.ts";
@@ -44,6 +45,8 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   readonly #woken = deferred();
   /** A player has so much buffered that loading the engine does not stall it. */
   readonly #ahead = deferred();
+  /** Set once a player has requested video. Resolves when its first segment has shown the bandwidth. */
+  #measured: ReturnType<typeof deferred> | undefined;
   /** The page has wanted its engine, and then found no bandwidth for it. */
   readonly #rested = deferred();
   /** How long that would take the segments' origin. */
@@ -128,6 +131,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       this.waiting?.played(url, segment);
       this.symptoms?.lookSoon();
       this.hasPlayer = true;
+      if (isVideoSegment(playback)) this.#measured ??= deferred();
       // An engine that is only starting has no peers, so nothing that playback waits for waits for it.
       if (this.#isLazy && playback.dueInMs <= engineBufferMs(this.#engineLoadMs, playback)) return false;
       this.#ahead.resolve();
@@ -165,6 +169,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     const { playback, timing } = details;
     if (playback && timing && !this.wokenAt)
       this.waiting?.presence.measured({ ...playback, lengthBytes: bytes.byteLength }, timing.bodyMs);
+    if (playback && isVideoSegment(playback)) this.#measured?.resolve();
     // Scripts from another host take nothing from a full origin, and only the engine can relieve that.
     if (this.scriptUrl?.startsWith(`${parseUrl(url, "")?.origin}/`))
       this.#engineLoadMs = engineLoadMs(bytes.byteLength, timing?.bodyMs ?? 0);
@@ -308,8 +313,10 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     const settle = async () => {
       if (this.hasPlayer || this.siteOptions.engineStart === "lazy") await this.#ahead.promise;
       await firstFrames(new Set([...this.media.seen.keys(), ...document.querySelectorAll("video")]));
+      return true;
     };
-    if (this.#isLazy) await within(LAZY_START_MS, settle());
+    if (!this.#isLazy || (await resultWithin(LAZY_START_MS, settle()))) return true;
+    if (this.waiting && this.#measured) await within(FIRST_SEGMENT_MS, this.#measured.promise);
     return true;
   }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type videojs from "video.js";
+import type { Line } from "#sdk/client/segments/playback.ts";
 import { installRivuletVideojs, rivuletVideojs } from "#sdk/video/players/videojs.ts";
 import type { Vhs, VhsRequest, VhsRequestOptions, VhsSegment } from "#sdk/video/players/videojs-api.ts";
 import { FakeSource, mediaAt, withGlobals } from "../../../support/players/segment-fakes.ts";
@@ -8,6 +9,7 @@ import { FakeSource, mediaAt, withGlobals } from "../../../support/players/segme
 const PLAYLIST = "https://cdn.example/a.m3u8";
 const URI = "https://cdn.example/7.m4s";
 const INIT = "https://cdn.example/init.mp4";
+const LINE = { bytesPerSecond: 1000, firstByteMs: 100 };
 
 /** Checks the declarations of Video.js by compiling. */
 export const fits = (library: typeof videojs) => {
@@ -144,8 +146,9 @@ for (const [what, segment, options] of [
   });
 
 test("the timeout grows by the wait for peers, as far as the buffer allows", (t) => {
-  const timeoutAt = (startOfSegment: number, timeout: number) => {
-    const { request, timeouts } = playerOf(t, { startOfSegment });
+  const timeoutAt = (startOfSegment: number, timeout: number, line: Line | null = LINE) => {
+    const { source, request, timeouts } = playerOf(t, { startOfSegment });
+    source.line = line ?? undefined;
     request({ timeout });
     return timeouts[0];
   };
@@ -153,11 +156,17 @@ test("the timeout grows by the wait for peers, as far as the buffer allows", (t)
     [timeoutAt(30, 3000), timeoutAt(6, 3000), timeoutAt(0, 3000), timeoutAt(30, 0)],
     [13_000, 4750, 3000, 0],
   );
+  assert.deepEqual(
+    [timeoutAt(30, 3000, null), timeoutAt(30, 3000, { ...LINE, isDirect: true })],
+    [3000, 3000],
+    "not without an engine, or without bandwidth to spare",
+  );
 });
 
 test("a segment has the extended timeout, or the one that a hook sets", (t) => {
   const timeouts = [{}, { timeout: 5000 }, { timeout: 0 }].map((changes) => {
     const { source, request } = playerOf(t, {}, (options) => ({ ...options, ...changes }));
+    source.line = LINE;
     request({ timeout: 3000 });
     return source.last.init.playback?.timeoutMs;
   });
@@ -184,7 +193,7 @@ test("VHS gets no progress while a segment may wait for peers, and then Rivulet'
     [0, 1],
   ] as const) {
     const { source, request } = playerOf(t, { startOfSegment });
-    source.line = { bytesPerSecond: 1000, firstByteMs: 100 };
+    source.line = LINE;
     const xhr = request();
     const onProgress = t.mock.fn();
     xhr.addEventListener("progress", onProgress);
@@ -194,6 +203,14 @@ test("VHS gets no progress while a segment may wait for peers, and then Rivulet'
       [steps, 7200, 900],
     );
   }
+});
+
+test("in a page without an engine, VHS gets progress from the first byte", async (t) => {
+  const { source, request } = playerOf(t);
+  const onProgress = t.mock.fn();
+  request().addEventListener("progress", onProgress);
+  await source.last.respond(new Uint8Array(900));
+  assert.equal(onProgress.mock.callCount(), 1);
 });
 
 test("a player is attached once, and loads its segments itself after a detach", (t) => {

@@ -163,7 +163,10 @@ function requestSegment(
     if (!error && !load) source.bypassed(request.response?.byteLength ?? 0);
     callback(error, request);
   };
-  let timeout = options.timeout ? extendedTimeoutMs(options.timeout, segment.dueMs) : 0;
+  const { line } = source;
+  // VHS switches down at a timeout, so a request that waits for no peer keeps its own.
+  const mayWait = line !== undefined && !line.isDirect;
+  let timeout = options.timeout ? extendedTimeoutMs(options.timeout, mayWait ? segment.dueMs : 0) : 0;
   const xhr = new XMLHttpRequest();
   const changes = watchChanges(xhr);
   const { send: sendPlainly, abort: abortPlainly } = xhr;

@@ -88,8 +88,9 @@ export class VideojsSegmentLoad {
   #reportProgress(progress: ProgressEventInit): void {
     const now = performance.now();
     this.#firstByteAt ??= now;
-    if (this.#options.source.line?.hasPeers === false)
-      this.#progressAt = Math.min(this.#progressAt, this.#firstByteAt);
+    // A page without an engine has no estimate.
+    const { line } = this.#options.source;
+    if (!line || line.hasPeers === false) this.#progressAt = Math.min(this.#progressAt, this.#firstByteAt);
     if (now < this.#progressAt || now < this.#stepAt + STEP_MS) return;
     this.#stepAt = now;
     const { xhr } = this.#options;
