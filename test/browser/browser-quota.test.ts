@@ -144,7 +144,9 @@ describe("A browser that never gives its estimate", () => {
       () => {
         const { setTimeout } = window;
         const sooner = (run: () => void, ms = 0) => setTimeout(run, ms / 100);
-        return replacing(window, { member: "setTimeout", value: sooner }, () => page(newDatabase())([0]));
+        return replacing(window, { member: "setTimeout", value: sooner as never }, () =>
+          page(newDatabase())([0]),
+        );
       },
     ));
 });

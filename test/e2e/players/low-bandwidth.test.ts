@@ -101,7 +101,7 @@ for (const [player, script] of Object.entries(SCRIPTS) as [keyof typeof SCRIPTS,
     put("/assets/stream.m3u8", tsMaster({ "low.m3u8": 800_000, "high.m3u8": TOO_HIGH }));
     put("/assets/segments.mpd", mpd.replace(/<Representation id="video".*?<\/Representation>/, withHigh));
     put("/player.js", readFileSync(join(root, "node_modules", script)));
-    put("/observer.js", await bundlePage(new URL("support/observed-page.ts", import.meta.url)));
+    put("/observer.js", await bundlePage(new URL("support/observed-page.ts", import.meta.url), {}));
     put(
       "/page.html",
       '<!doctype html><body><script src="/player.js"></script><script type="module" src="/observer.js"></script>',

@@ -89,7 +89,7 @@ export const REASON_ADVICE: Readonly<Record<FallbackReason, Omit<ReasonText, "la
   },
   "low-bandwidth": {
     why: "The viewer had no bandwidth to spare for peers.",
-    advice: "If this share is large, cap the rendition by the player's size.",
+    advice: "If this share is large, cap the rendition by the video's size on screen.",
   },
 };
 
