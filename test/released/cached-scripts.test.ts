@@ -13,7 +13,7 @@ import { waitFor } from "#test/support/wait-for.ts";
 import { root } from "../../scripts/root.mjs";
 import { type Files, fixture, missingFrom } from "./fixture.ts";
 
-/* A site has deployed today's scripts over those of 0.4.0, and a browser still has that release's `rivulet.js`. */
+/* A site has deployed today's scripts, and a browser still has a release's `rivulet.js`: that of 0.4.0, unless a test names another. */
 
 const { scripts, engineExports } = fixture<{ scripts: Files; engineExports: string[] }>("cached-scripts");
 const FORMER = Object.keys(scripts).filter((name) => /checks|quality|core-video|plugins/.test(name));
@@ -61,34 +61,82 @@ function problemsOf(viewer: Viewer): string[] {
   return viewer.console.filter((line) => /^\[rivulet|Error/.test(line) && !line.includes("mixes Rivulet"));
 }
 
+/** Segment 1 passes from today's page to the one with `/cached.js`, and from that to another of today's. */
+async function assertPassesVideoOn(stage: Awaited<ReturnType<typeof openMappedStage>>): Promise<void> {
+  let previous = await stage.visit(PATIENT);
+  await stage.play(previous, [0, 1]);
+  for (const script of ["/cached.js", "/rivulet.js"]) {
+    // Lazy, so that the page wakes as a viewer's.
+    const viewer = await stage.visit(`${PATIENT} data-engine-start="lazy"`, script);
+    await stage.join(viewer);
+    stage.downloads();
+    await stage.play(viewer, [1]);
+    await waitForStats(viewer, ({ peerBytes }) => peerBytes === SIZE);
+    assert.deepEqual([stage.downloads(), problemsOf(viewer)], [[], []]);
+    await previous.close();
+    previous = viewer;
+  }
+}
+
+for (const [version, first] of Object.entries(fixture<Record<string, Files>>("first-scripts"))) {
+  const cached = first["rivulet.js"] ?? assert.fail();
+  test(`a viewer with the cached rivulet.js of ${version} downloads and uploads video`, async (t) => {
+    const stage = await openMappedStage(t, numberedSegments([SIZE, SIZE]));
+    stage.site.files.set("/cached.js", cached);
+    await assertPassesVideoOn(stage);
+  });
+
+  fullTest(
+    `a lone viewer with all first scripts of ${version} in its cache seeds what it has held`,
+    async (t) => {
+      const stage = await openMappedStage(t, numberedSegments([SIZE, SIZE]));
+      for (const [name, bytes] of Object.entries(first))
+        stage.site.files.set(name === "rivulet.js" ? "/cached.js" : `/${name}`, bytes);
+      const viewer = await stage.visit("", "/cached.js");
+      await stage.play(viewer, [0, 1]);
+      const newcomer = await stage.visit(PATIENT, "/cached.js");
+      await stage.join(newcomer);
+      await stage.playFromPeers(newcomer, [1]);
+      assert.deepEqual(problemsOf(viewer), []);
+    },
+  );
+
+  fullTest(`hls.js plays from a peer with the cached rivulet.js and adapter of ${version}`, async (t) => {
+    const stage = await openCdnStage(t, { mounts: { "/hls.js/": join(root, "node_modules/hls.js") } });
+    stage.site.files
+      .set("/cached.js", cached)
+      .set("/cached-hls.js", first["rivulet-hls.js"] ?? assert.fail());
+    const tags =
+      '<script src="/cached.js" data-signal="wss://signal.example"></script><script src="/cached-hls.js"></script>';
+    const viewers = await assertShared(t, stage, () => stage.visit(tags + hlsPlayer("master.m3u8")));
+    assert.deepEqual(viewers.flatMap(problemsOf), []);
+  });
+}
+
 for (const [site, left] of [
   ["has deleted the former scripts", []],
   ["has left the former scripts", FORMER],
 ] as const) {
-  test(`a viewer with a cached rivulet.js downloads and uploads video where the site ${site}`, async (t) => {
-    const stage = await openMappedStage(t, numberedSegments([SIZE, SIZE]));
-    serveReleased(stage.site, "/", left);
-    let previous = await stage.visit(PATIENT);
-    await stage.play(previous, [0, 1]);
-    for (const script of ["/cached.js", "/rivulet.js"]) {
-      // Lazy, so that the page wakes as a viewer's.
-      const viewer = await stage.visit(`${PATIENT} data-engine-start="lazy"`, script);
-      await stage.join(viewer);
-      stage.downloads();
-      await stage.play(viewer, [1]);
-      await waitForStats(viewer, ({ peerBytes }) => peerBytes === SIZE);
-      assert.deepEqual([stage.downloads(), problemsOf(viewer)], [[], []]);
-      await previous.close();
-      previous = viewer;
-    }
-    const wasRequested = (name: string): boolean => stage.site.log.requests(`/rivulet-${name}.js`).length > 0;
-    assert.deepEqual(["quality", "engine"].map(wasRequested), [true, left.length === 0]);
-  });
+  const oftenTest = left.length === 0 ? test : fullTest;
+  oftenTest(
+    `a viewer with a cached rivulet.js downloads and uploads video where the site ${site}`,
+    async (t) => {
+      const stage = await openMappedStage(t, numberedSegments([SIZE, SIZE]));
+      serveReleased(stage.site, "/", left);
+      await assertPassesVideoOn(stage);
+      const wasRequested = (name: string): boolean =>
+        stage.site.log.requests(`/rivulet-${name}.js`).length > 0;
+      assert.deepEqual(["quality", "engine"].map(wasRequested), [true, left.length === 0]);
+    },
+  );
 
-  test(`a visitor with a cached rivulet.js downloads and uploads files where the site ${site}`, async (t) => {
-    const stage = await openSite(t, left);
-    await assertPassesOn(stage, "/cached.html");
-  });
+  oftenTest(
+    `a visitor with a cached rivulet.js downloads and uploads files where the site ${site}`,
+    async (t) => {
+      const stage = await openSite(t, left);
+      await assertPassesOn(stage, "/cached.html");
+    },
+  );
 
   fullTest(
     `a lone viewer with a cached rivulet.js seeds what it has held where the site ${site}`,

@@ -16,19 +16,23 @@ interface ReleasedViewer {
   localStorage: Record<string, string>;
 }
 
-/** As 0.5.0 hashes a segment's signed URL. */
-function urlHash(cdn: string, segment: number): string {
-  return createHash("sha256").update(`${cdn}/video/${segment}.ts?token=first`).digest("hex");
+/** As 0.5.0 hashes a segment's URL. */
+function urlHash(cdn: string, segment: number, query: string): string {
+  return createHash("sha256").update(`${cdn}/video/${segment}.ts${query}`).digest("hex");
 }
 
-/** The fixture's viewer comes back, with an empty HTTP cache, and plays the first segment. */
-async function returningViewer(t: TestContext, name: string) {
+/** The fixture's viewer comes back, with an empty HTTP cache. */
+async function restoredViewer(t: TestContext, name: string, attributes = "") {
   const released = fixture<ReleasedViewer>(name);
   const stage = await openMappedStage(t, released.segments);
   const laterMs = Date.now() - released.recordedAt;
   const { headers } = await fetch(`${stage.cdn.url}/video/0.ts`, { method: "HEAD" });
   const urlHashes = new Map(
-    released.segments.map((_, at) => [urlHash(released.cdn, at), urlHash(stage.cdn.url, at)]),
+    ["", "?token=first"].flatMap((query) =>
+      released.segments.map(
+        (_, at) => [urlHash(released.cdn, at, query), urlHash(stage.cdn.url, at, query)] as const,
+      ),
+    ),
   );
   const localized = (json: string) =>
     json
@@ -36,15 +40,21 @@ async function returningViewer(t: TestContext, name: string) {
       .replace(/\b\w{64}\b/g, (hash) => urlHashes.get(hash) ?? hash)
       .replace(/\w{3}, [\w :]+ GMT/g, headers.get("last-modified") ?? "")
       .replace(/(?<![\w.])\d{13}\b/g, (time) => `${Number(time) + laterMs}`);
-  const viewer = await stage.visit('data-consent="required"');
+  const viewer = await stage.visit(`data-consent="required" ${attributes}`);
   for (const database of released.databases) await restoreDatabase(viewer.page, database, localized);
   await viewer.page.evaluate(
     `Object.assign(localStorage, ${localized(JSON.stringify(released.localStorage))})`,
   );
-  await reloadWithStore(viewer);
-  await viewer.page.evaluate("signature = '?token=first'");
-  await stage.play(viewer, [0]);
   return { ...stage, viewer };
+}
+
+/** It plays the first segment. */
+async function returningViewer(t: TestContext, name: string) {
+  const stage = await restoredViewer(t, name);
+  await reloadWithStore(stage.viewer);
+  await stage.viewer.page.evaluate("signature = '?token=first'");
+  await stage.play(stage.viewer, [0]);
+  return stage;
 }
 
 test("segments that 0.4.0 stored are played and seeded, and their signatures are deleted", async (t) => {
@@ -71,4 +81,17 @@ test("segments that 0.5.0 stored, with and without an engine, are played and see
   await join(newcomer);
   await playFromPeers(newcomer, [1, 2, 3, 4]);
   assert.deepEqual(downloads(), [0]);
+});
+
+test("a title on the watch list of 0.6.0 is seeded", async (t) => {
+  const { viewer, visit, play, playFromPeers, join } = await restoredViewer(
+    t,
+    "watched-title",
+    "data-seed-watched",
+  );
+  await viewer.page.evaluate("Rivulet.allow()");
+  const newcomer = await visit();
+  await play(newcomer, [0], 0);
+  await join(newcomer, 1);
+  await playFromPeers(newcomer, [2, 3, 4]);
 });

@@ -29,13 +29,14 @@ function forbidden(): never {
 /** A browser with these workers. */
 function browserWith(t: TestContext, workers: readonly (string | undefined)[], open: typeof database) {
   const unregistered: (string | undefined)[] = [];
+  const deleted: string[] = [];
   const registrations = workers.map((scriptURL) => ({
     active: scriptURL === undefined ? null : { scriptURL },
     unregister: async () => unregistered.push(scriptURL),
   }));
   const globals = {
     navigator: { serviceWorker: { getRegistrations: async () => registrations } },
-    indexedDB: { open },
+    indexedDB: { open, deleteDatabase: (name: string) => deleted.push(name) },
   };
   const before = Object.getOwnPropertyDescriptor(globalThis, "navigator");
   for (const [name, value] of Object.entries(globals))
@@ -45,7 +46,7 @@ function browserWith(t: TestContext, workers: readonly (string | undefined)[], o
     for (const name of Object.keys(globals)) Reflect.deleteProperty(globalThis, name);
     if (before) Object.defineProperty(globalThis, "navigator", before);
   });
-  return { globals, unregistered };
+  return { globals, unregistered, deleted };
 }
 
 // This has to be the first test, as the database is opened only once.
@@ -59,10 +60,10 @@ test("where storage is forbidden the rest is forgotten all the same", async (t) 
 test("forget clears storage, and unregisters only Rivulet's own Service Workers", async (t) => {
   const own = ["https://site.example/rivulet-sw.js", "https://site.example/a/rivulet-sw.js?v=2"];
   const others = ["https://site.example/sw.js", "https://site.example/rivulet-sw/other.js", undefined];
-  const { unregistered } = browserWith(t, [...own, ...others], database);
+  const { unregistered, deleted } = browserWith(t, [...own, ...others], database);
   await forget();
   assert.deepEqual(unregistered, own);
-  assert.deepEqual(cleared, ["rivulet"]);
+  assert.deepEqual([cleared, deleted], [["rivulet"], ["rivulet-segments"]]);
 });
 
 test("a browser without workers can forget too", async (t) => {

@@ -83,6 +83,9 @@ interface Joining {
   readonly signature?: string;
   readonly track?: string;
   readonly playlist?: string;
+  /** For its requests, and for its WebSocket. */
+  readonly token?: string;
+  readonly socketToken?: string;
   /** Default: that of its WebSocket. */
   readonly httpUrl?: string;
 }
@@ -112,9 +115,11 @@ export async function liveViewer(t: TestContext, url: string, joining: Joining) 
     signature = "",
     track = "*.ts",
     playlist = "index.m3u8",
+    token,
+    socketToken,
   } = joining;
   const headers = { "x-forwarded-for": address };
-  const client = await TestClient.connect(url, { headers });
+  const client = await TestClient.connect(socketToken ? `${url}?token=${socketToken}` : url, { headers });
   t.after(() => client.socket.terminate());
   client.send({ type: "hello", version: 1, ...identity(n) });
   const { manifests } = await client.next("welcome");
@@ -133,7 +138,7 @@ export async function liveViewer(t: TestContext, url: string, joining: Joining) 
   const post = (names: readonly string[], more: Partial<SegmentQuery> = {}) =>
     fetch(`${joining.httpUrl ?? url.replace(/^ws/, "http")}/segments?${query}`, {
       method: "POST",
-      headers,
+      headers: { ...headers, ...(token && { authorization: `Bearer ${token}` }) },
       body: JSON.stringify({
         viewer: `${n}`,
         live: true,

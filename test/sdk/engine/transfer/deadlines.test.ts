@@ -12,12 +12,12 @@ const MEASURED = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, 
 /** When the origin has to begin each missing one of five pieces, s. */
 function fallbacks(
   given: Partial<Deadline>,
-  { have = [] as number[], expected = [] as number[], requested = [] as number[] } = {},
+  { have = [] as number[], expected = [] as number[], requested = [] as number[], cursor = 0 } = {},
 ) {
   const deadline = { ...FIXED, ...given };
   const want = { want: 1, content, resource: 0, start: 0, end: 5 * CHUNK, deadline };
   const schedule = new DeadlineSchedule(deadline, { now: 0, backlogBytes: 0 });
-  const due = duePieces(geometry, [{ want, since: 0, schedule, cursor: 0, progressAt: 0, consumed: 0 }], {
+  const due = duePieces(geometry, [{ want, since: 0, schedule, cursor, progressAt: 0, consumed: 0 }], {
     missing: (piece) => !have.includes(piece),
     readAheadEnd: () => want.end,
   });
@@ -48,6 +48,11 @@ test("pieces that the origin was asked for postpone those before them", () => {
 
 test("the next piece is due within `stallMs`, however much time the whole has", () => {
   assert.deepEqual(fallbacks({ firstByteMs: 8000, reorderMs: 9000, stallMs: 4000 }), [4, 9, 10, 11, 12]);
+});
+
+test("so is the next piece of a segment that stalls after its first ones", () => {
+  const deadline = { firstByteMs: 8000, reorderMs: 9000, stallMs: 4000 };
+  assert.deepEqual(fallbacks(deadline, { have: [0, 1], cursor: 2 * CHUNK }), [4, 11, 12]);
 });
 
 test("everything is due immediately until the origin is measured, and then at its throughput ÷ the slowdown", () => {

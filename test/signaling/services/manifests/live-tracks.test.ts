@@ -17,6 +17,7 @@ import {
 import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running-server.ts";
 import { stopServiceClock } from "#test/support/signaling/service-clock.ts";
 import { storeFolder, titleStage } from "#test/support/signaling/title-stage.ts";
+import { signedToken, TOKEN_SECRET } from "#test/support/signaling/tokens.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 const VIEWERS = 8;
@@ -190,6 +191,27 @@ test("a ticket ends within five minutes, or with its signature, and the page is 
   assert.deepEqual([await brief.pushed(), await cem.pushed()], [{}, rightHashes("2.ts")]);
   clock.aheadMs = 300_000;
   await waitFor(() => isEnded(cem));
+});
+
+test("a ticket ends with its viewer's token, although the viewer keeps sending requests", async (t) => {
+  const options = { tokenSecret: TOKEN_SECRET, manifestRequireToken: true };
+  const { viewer, publish, clock, base } = await event(t, "mapped", options);
+  const withToken = async (n: number, lifeSeconds: number) =>
+    viewer(n, {
+      socketToken: await signedToken({}),
+      token: await signedToken({ streams: [base] }, lifeSeconds),
+    });
+  const [ann, brief] = [await withToken(1, 3600), await withToken(2, 100)];
+  for (const name of ["0.ts", "1.ts"]) {
+    publish(name);
+    for (const one of [brief, ann]) await one.ask(name);
+  }
+  assert.deepEqual(await brief.pushed(), rightHashes("1.ts"));
+  clock.aheadMs = 110_000;
+  await waitFor(async () => (await brief.messages()).some(({ list }) => list === ""));
+  publish("2.ts");
+  for (const one of [ann, brief]) await one.ask("2.ts");
+  assert.deepEqual(await brief.pushed(), {});
 });
 
 test("a forged ticket follows nothing, and another rendition replaces the one before", async (t) => {
