@@ -21,7 +21,7 @@ export function errorsPage(): string[] {
     ...Array.from(httpErrors, ([, status, name = "", text]) => entry(name, status, text)),
     "## Manifest service",
     "Sent as JSON with `code` and `message`. A page reports them as `manifest-unreachable`.",
-    ...codesOf(`${SIGNALING}/services/manifests/failure.ts`, "STATUSES"),
+    ...codesOf(`${SIGNALING}/services/manifests/common/failure.ts`, "STATUSES"),
   ];
 }
 

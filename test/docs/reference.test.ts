@@ -32,7 +32,10 @@ test("the reference has every error code", () => {
   assertNames(sdk, captured(union, /"(.+)"/g));
   assertNames(signaling, SIGNAL_ERROR_CODES);
   assertNames(http, captured(filesMatching(server).map(read).join(""), /body: \{\s+code: "([\w-]+)"/g));
-  assertNames(service, captured(read(`${server}/services/manifests/failure.ts`), /([\w-]+)"?: \d{3},/g));
+  assertNames(
+    service,
+    captured(read(`${server}/services/manifests/common/failure.ts`), /([\w-]+)"?: \d{3},/g),
+  );
 });
 
 test("the reference has every attribute and every flag of rivulet", async () => {

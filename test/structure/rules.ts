@@ -35,6 +35,18 @@ const SIGNALING_FLOORS: Floors = [
   ["index.ts"],
   ["cli.ts"],
 ];
+const MANIFEST_SERVICE = `${SIGNALING}services/manifests/`;
+const MANIFEST_SERVICE_FLOORS: Floors = [
+  ["common"],
+  ["origin"],
+  ["digests"],
+  ["playlists"],
+  ["live"],
+  ["lists"],
+  ["manifests"],
+  ["assembly.ts", "response.ts", "service-info.ts"],
+  ["service.ts"],
+];
 /** Up to here nothing knows a browser, Node, a clock or a package. */
 const LAST_PURE = SDK_FLOORS.findIndex(([folder]) => folder === "overlay");
 /** Pure too, although the rest of `share` is not. */
@@ -64,9 +76,13 @@ interface Place {
   readonly name: string;
 }
 
-/** Where a file stands; undefined for one that is on no floor. */
-function placeOf(path: string): Place | undefined {
-  const [root, floors] = path.startsWith(SDK) ? [SDK, SDK_FLOORS] : [SIGNALING, SIGNALING_FLOORS];
+/** Where a file stands among the floors that it has in common with `other`; undefined for one that is on none. */
+function placeOf(path: string, other = ""): Place | undefined {
+  const [root, floors] = [path, other].every((one) => one.startsWith(MANIFEST_SERVICE))
+    ? [MANIFEST_SERVICE, MANIFEST_SERVICE_FLOORS]
+    : path.startsWith(SDK)
+      ? [SDK, SDK_FLOORS]
+      : [SIGNALING, SIGNALING_FLOORS];
   const inside = path.slice(root.length);
   const name = floors.flat().find((each) => inside === each || inside.startsWith(`${each}/`));
   if (name === undefined) return undefined;
@@ -79,12 +95,12 @@ function misplaced(file: SourceFile): string[] {
     .slice(3)
     .filter((name) => EMPTY_NAMES.test(name.replace(/\..*$/, "")))
     .map((name) => `${file.path} has a name that says nothing: "${name}"`);
-  return placeOf(file.path) === undefined ? [...found, `${file.path} is on no floor`] : found;
+  return placeOf(file.path, file.path) === undefined ? [...found, `${file.path} is on no floor`] : found;
 }
 
 function upward(file: SourceFile, { target }: ResolvedImport): string | undefined {
-  const own = placeOf(file.path);
-  const other = target === undefined ? undefined : placeOf(target);
+  const own = placeOf(file.path, target);
+  const other = target === undefined ? undefined : placeOf(target, file.path);
   if (own === undefined || other === undefined || other.floor < own.floor) return undefined;
   if (other.floor > own.floor) return `imports upward, from ${own.name} to ${other.name}: ${target}`;
   return own.name === other.name ? undefined : `imports its neighbour ${other.name}: ${target}`;

@@ -3,8 +3,9 @@ import type { TestContext } from "node:test";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
 import { assemble } from "#signaling/services/manifests/assembly.ts";
-import type { Presentation, Section, TrackReading } from "#signaling/services/manifests/presentation.ts";
-import { ManifestSigner } from "#signaling/services/manifests/signer.ts";
+import type { Section } from "#signaling/services/manifests/common/section.ts";
+import { ManifestSigner } from "#signaling/services/manifests/common/signer.ts";
+import type { Presentation, TrackReading } from "#signaling/services/manifests/playlists/presentation.ts";
 import { startTestOrigin, type TestOriginOptions } from "../test-origin.ts";
 import { bytesOf, HandClock } from "./manifest-stage.ts";
 

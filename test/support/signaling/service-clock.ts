@@ -1,5 +1,5 @@
 import type { TestContext } from "node:test";
-import { type Clock, nodeClock } from "#signaling/services/manifests/clock.ts";
+import { type Clock, nodeClock } from "#signaling/services/manifests/common/clock.ts";
 import { HandClock } from "./manifest-stage.ts";
 
 const REAL_CLOCK = { ...nodeClock };

@@ -10,7 +10,7 @@ import { placeOf, type SegmentQuery } from "#sdk/content/segment-query.ts";
 import { withoutSession } from "#sdk/content/stream-urls.ts";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
-import { canonicalizer } from "#signaling/services/manifests/naming.ts";
+import { canonicalizer } from "#signaling/services/manifests/common/naming.ts";
 import { ManifestService } from "#signaling/services/manifests/service.ts";
 import { codeOf, HandClock, mediaPlaylist, serve } from "./manifest-stage.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FetchAllowance } from "#signaling/admission/rate-limits.ts";
-import { byteCache } from "#signaling/services/manifests/cache.ts";
+import { byteCache } from "#signaling/services/manifests/common/cache.ts";
 
 test("the cache counts keys and overhead, and a value that exceeds it evicts nothing else", () => {
   const cache = byteCache<number>(3500.25, (bytes) => bytes);

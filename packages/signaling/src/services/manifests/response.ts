@@ -1,9 +1,9 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { IGNORE_HEADER, LINKS_TYPE, PAUSED_HEADER, TICKET_HEADER } from "@rivulet/sdk/content";
 import type { PageOriginList } from "../../config/page-origin.ts";
-import { type Failure, failed, statusOf } from "./failure.ts";
-import type { Served } from "./file-manifests.ts";
-import type { PublicKey, SealedManifest } from "./signer.ts";
+import { type Failure, failed, statusOf } from "./common/failure.ts";
+import type { PublicKey, SealedManifest } from "./common/signer.ts";
+import type { Served } from "./manifests/file-manifests.ts";
 
 /** An HTTP response. */
 export interface ManifestResponse {

@@ -1,0 +1,52 @@
+import type { Section } from "../common/section.ts";
+
+const NUMBERS = /\d+/g;
+
+/**
+ * Whether a page's pattern for its track describes an entry: `*` stands for a number, and a final `#*` for the byte range. Pushed
+ * lists go by that pattern, so it narrows a track. It never widens one.
+ */
+export function matches(
+  pattern: string,
+  { name, range }: { readonly name: string } & Pick<Section, "range">,
+): boolean {
+  const tokensOf = (text: string) => text.split(/(\d+|\*)/);
+  const [wanted, given] = [tokensOf(pattern), tokensOf(range ? `${name}#*` : name)];
+  const fits = (token: string, at: number) => token === given[at] || (token === "*" && at % 2 === 1);
+  return wanted.length === given.length && wanted.every(fits);
+}
+
+/** What the names of one track have in common, and possibly those of others. */
+export function shapeOf(name: string): string {
+  return name.replace(NUMBERS, "*");
+}
+
+/** Whether a name has the numbers that all others of its shape have in common, such as that of their rendition. */
+export function isAlike(name: string, others: readonly string[]): boolean {
+  const [own = [], first, ...rest] = [name, ...others].map((one): string[] => one.match(NUMBERS) ?? []);
+  const advances = (at: number) => rest.some((numbers) => numbers[at] !== first?.[at]);
+  return own.length === first?.length && own.every((digits, at) => digits === first[at] || advances(at));
+}
+
+/** A viewer's URL of another segment, with the same signature. `from` and `to`: the names of both. */
+export function renamed(
+  url: URL,
+  {
+    from,
+    to,
+    nameOf,
+  }: { readonly from: string; readonly to: string; readonly nameOf: (url: string) => string },
+): URL | undefined {
+  const [before, after] = [from.match(NUMBERS) ?? [], to.match(NUMBERS) ?? []];
+  let at = 0;
+  const text = url.href.replace(NUMBERS, (digits) =>
+    digits === before[at] ? (after[at++] ?? digits) : digits,
+  );
+  return URL.canParse(text) && nameOf(text) === to ? new URL(text) : undefined;
+}
+
+/** When a CDN's signature in this URL expires, in ms since the epoch. Infinity if it does not say. */
+export function signatureExpiry({ href }: URL): number {
+  const [, seconds] = /(?:[?&~=/]|%3D|%7E)exp(?:ires)?(?:=|%3D)(\d{10})(?!\d)/i.exec(href) ?? [];
+  return seconds ? Number(seconds) * 1000 : Number.POSITIVE_INFINITY;
+}

@@ -1,0 +1,96 @@
+import { formatManifest } from "@rivulet/sdk/content";
+import { keyFor } from "../common/cache.ts";
+import type { Caller } from "../common/caller.ts";
+import type { Failure } from "../common/failure.ts";
+import { type DigestCache, RECHECK_MS } from "../digests/digest-cache.ts";
+import type { DownloadBudget } from "../digests/download-budget.ts";
+import type { CachingParts } from "../origin/common-parts.ts";
+import type { PlaylistReader } from "../playlists/playlists.ts";
+import type { FileManifests, Served } from "./file-manifests.ts";
+import { LiveManifests, type LiveWindow, windowOf } from "./live-manifests.ts";
+import { type Recording, recordingOf } from "./recording.ts";
+import { RecordingManifests } from "./recording-manifests.ts";
+
+interface StreamParts extends CachingParts {
+  readonly reader: PlaylistReader;
+  readonly digests: DigestCache;
+  readonly files: FileManifests;
+  readonly budget: DownloadBudget;
+}
+
+const NEW_STREAM_COST = 10;
+/** Another viewer's URL of a live stream causes no downloads. */
+const NEW_VIEWER_COST = 2;
+
+/** Answers `/manifest` for playlists, from the digest cache. Each request reads the playlist by its viewer's own URL. */
+export class StreamManifests {
+  readonly #parts: StreamParts;
+  readonly #live: LiveManifests;
+  readonly #recordings: RecordingManifests;
+  /** The responses that are being made, or were a moment ago. */
+  readonly #recent = new Map<string, { readonly served: Promise<Served | Failure>; untilMs: number }>();
+
+  constructor(parts: StreamParts) {
+    this.#parts = parts;
+    this.#recordings = new RecordingManifests(parts);
+    this.#live = new LiveManifests({
+      ...parts,
+      read: async (url, caller) => {
+        const found = await this.#read(url, caller, true);
+        return found.type === "live" ? found : undefined;
+      },
+    });
+  }
+
+  /** Live media playlists that have a manifest. */
+  get playlists(): number {
+    return this.#live.playlists;
+  }
+
+  /** What the first request for a playlist counts as, in fetches. */
+  costOf(url: URL): number {
+    return this.#live.resembles(url) ? NEW_VIEWER_COST : NEW_STREAM_COST;
+  }
+
+  /** `isWatched`: only the live tracks that viewers play are wanted. */
+  manifestOf(url: URL, caller: Caller, isWatched: boolean): Promise<Served | Failure> {
+    const { clock } = this.#parts;
+    const key = keyFor(url.href, caller.site, isWatched);
+    for (const [other, { untilMs }] of this.#recent) if (clock.now() >= untilMs) this.#recent.delete(other);
+    const known = this.#recent.get(key);
+    if (known) return known.served;
+    const entry = { served: this.#make(url, caller, isWatched), untilMs: Number.POSITIVE_INFINITY };
+    this.#recent.set(key, entry);
+    // A live manifest is cheap, and grows while its segments are hashed.
+    const keepMs = (found?: Served | Failure) => (found?.type === "served" && !found.tails ? RECHECK_MS : 0);
+    const end = (found?: Served | Failure) => (entry.untilMs = clock.now() + keepMs(found));
+    entry.served.then(end, () => end());
+    return entry.served;
+  }
+
+  async #make(url: URL, caller: Caller, isWatched: boolean): Promise<Served | Failure> {
+    const found = await this.#read(url, caller, isWatched);
+    if (found.type === "failed") this.#parts.problems.failed(url.href, found);
+    if (found.type === "live") return this.#live.manifestOf(found, isWatched);
+    if (found.type === "recording") return this.#recordings.manifestOf(found, caller);
+    if (found.type === "failed") return found;
+    // Segment lists serve a recording as it is watched.
+    const empty = formatManifest({ base: `${url.origin}/`, isVolatile: true, resources: [] });
+    return { type: "served", manifest: this.#parts.signer.seal(empty), leftOut: 0 };
+  }
+
+  #read(
+    url: URL,
+    caller: Caller,
+    isLiveOnly: boolean,
+  ): Promise<LiveWindow | Recording | Failure | { type: "ended" }> {
+    const { reader, options } = this.#parts;
+    const reading = { caller, reader: caller.address, maxAgeMs: options.manifestMaxAgeMs };
+    return reader.use(url, reading, async (presentation) => {
+      const readings = await presentation.read(presentation.tracks.filter(({ isMirror }) => !isMirror));
+      if ("type" in readings) return readings;
+      if (readings.some(({ isEnded }) => !isEnded)) return windowOf({ url, caller }, readings, options);
+      return isLiveOnly ? ({ type: "ended" } as const) : recordingOf(url, readings, this.#parts);
+    });
+  }
+}

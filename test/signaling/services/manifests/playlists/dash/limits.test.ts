@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { readCues, readSidx } from "#signaling/services/manifests/playlists/dash/segment-index.ts";
+import { parseXml } from "#signaling/services/manifests/playlists/dash/xml.ts";
+import { fc } from "#test/support/fast-check.ts";
+import { fullTest } from "#test/support/full.ts";
+import { root } from "../../../../../../scripts/root.mjs";
+import { pathsOf, stage } from "../../../../../support/signaling/manifest-stage.ts";
+import { mpd, NUMBERED, period, readerStage } from "../../../../../support/signaling/reader-stage.ts";
+
+fullTest(
+  "hostile MPDs get a typed refusal and a long one is read, in 128 MB of heap and without further fetches",
+  async () => {
+    const flags = ["--max-old-space-size=128", "--conditions=rivulet-source", "--import", "tsx"];
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      [...flags, "test/support/signaling/hostile-mpds.ts"],
+      { cwd: root, timeout: 100_000 },
+    );
+    assert.deepEqual(JSON.parse(stdout), {
+      codes: {
+        endless: "resource-too-large",
+        huge: "resource-too-large",
+        repeats: "too-many-segments",
+        duration: "too-many-segments",
+        "no end": "too-many-segments",
+        "many periods": "too-many-segments",
+        "zero duration": "playlist-malformed",
+        "zero timescale": "playlist-malformed",
+        entities: "playlist-malformed",
+        "external entity": "playlist-malformed",
+        truncated: "playlist-malformed",
+        nesting: "resource-too-large",
+        elements: "resource-too-large",
+        attributes: "resource-too-large",
+        "long value": "resource-too-large",
+        "base URLs": "resource-too-large",
+        "many indexes": "too-many-segments",
+        xlink: "playlist-unsupported",
+      },
+      paths: ["/a.mpd"],
+      lengths: Array(6).fill(5400),
+    });
+  },
+);
+
+test("other work runs while a large MPD is parsed, and no reference is cut in two", async () => {
+  let turns = 0;
+  const count = () => {
+    turns++;
+    next = setImmediate(count);
+  };
+  let next = setImmediate(count);
+  const { root: element } = await parseXml(mpd("<BaseURL>&amp;&#38;&</BaseURL>".repeat(20_000))).finally(() =>
+    clearImmediate(next),
+  );
+  assert.ok(turns >= 15, `${turns} turns`);
+  assert.deepEqual([...new Set(element.children.map(({ text }) => text))], ["&&&"]);
+});
+
+test("Representations beyond manifestMaxRenditions are left out and reported, subtitles first", async (t) => {
+  const { open, warnings } = await readerStage(t, { options: { manifestMaxRenditions: 1 } });
+  const subtitles = `<AdaptationSet contentType="text">${NUMBERED}<Representation id="en"/></AdaptationSet>`;
+  const { tracks } = await open(
+    "/a.mpd",
+    mpd(period(NUMBERED).replace("<AdaptationSet", `${subtitles}<AdaptationSet`)),
+  );
+  assert.deepEqual(
+    tracks.map(({ kind }) => kind),
+    ["video"],
+  );
+  assert.match(warnings.join(), /manifestMaxRenditions.*"text\/en"/);
+});
+
+test("a damaged index gives no segments or valid ranges, and never throws", () => {
+  const after = (hex: string) =>
+    fc.uint8Array({ maxLength: 80 }).map((rest) => Buffer.concat([Buffer.from(hex, "hex"), rest]));
+  const indexes = fc.oneof(
+    after(""),
+    after("0000002c7369647800"),
+    after("1c53bb6bffbb"),
+    after("1c53bb6bffbbffb38100b7fff1"),
+  );
+  fc.assert(
+    fc.property(indexes, after("18538067ff1549a96680"), (bytes, head) =>
+      [...(readSidx(bytes, 0) ?? []), ...(readCues(bytes, head) ?? [])].every(
+        (range) => Number.isSafeInteger(range.offset) && range.sizeBytes > 0,
+      ),
+    ),
+    { numRuns: 500 },
+  );
+});
+
+fullTest(
+  "/manifest does not expand the millions of segments of a short MPD",
+  { timeout: 60_000 },
+  async (t) => {
+    const periods = Array.from({ length: 250 }, (_, id) =>
+      period(NUMBERED, 'duration="PT27H"').replace('id="v"', `id="${id}"`),
+    );
+    const files = {
+      "/long.mpd": mpd(periods.join("")),
+      "/a.mpd": mpd(period(NUMBERED, 'duration="PT2S"') + periods.join("")),
+    };
+    const { failure, manifest, warnings } = await stage(t, {
+      files: { ...files, "/1.m4s": "1", "/init.mp4": "0" },
+    });
+    assert.equal(await failure("/long.mpd"), "422 too-many-segments");
+    assert.deepEqual(pathsOf(await manifest("/a.mpd")), ["1.m4s", "init.mp4"]);
+    assert.match(warnings.join(), /left out.*manifestMaxSegments/);
+  },
+);
