@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MIB } from "#sdk/base/bytes.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
-import { RECHECK_MS } from "#signaling/services/manifests/digests/digest-cache.ts";
+import { RECHECK_MS } from "#signaling/services/manifests/digests/access.ts";
 import { memorySegmentIndex } from "#test/support/client/memory-segment-index.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "#test/support/client/stream-site.ts";

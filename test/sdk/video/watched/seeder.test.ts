@@ -6,7 +6,7 @@ import type { Environment } from "#sdk/client/environment.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
 import type { Announcement } from "#sdk/engine/io.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
-import { RECHECK_MS } from "#signaling/services/manifests/digests/digest-cache.ts";
+import { RECHECK_MS } from "#signaling/services/manifests/digests/access.ts";
 import { memorySegmentIndex } from "#test/support/client/memory-segment-index.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import {

@@ -18,6 +18,7 @@ import {
   strongValidators,
   tagOf,
 } from "../origin/response-head.ts";
+import { consentLeftMs } from "./access.ts";
 import { accept, type Credential, type Folder } from "./origin-habits.ts";
 import { type Digested, type Hashed, PieceDigest } from "./piece-digest.ts";
 import { objection, objectionToBytes } from "./segment-rules.ts";
@@ -137,15 +138,19 @@ export class DigestSource {
    * has accepted the credential lately.
    */
   async probe(lookup: Lookup): Promise<Probed | Failure | undefined> {
-    const { clock, options } = this.#parts;
+    const { clock } = this.#parts;
     const { url, folder, credential, mapped, kind, range, isNewest } = lookup;
-    const isWithin = (ms: number, atMs = Number.NEGATIVE_INFINITY) => clock.now() - atMs < ms;
+    const holds = (acceptedAtMs?: number) =>
+      consentLeftMs({ by: "same-signature", acceptedAtMs }, this.#parts) > 0;
     // Without a length, only its bytes tell a live segment from a slate. For VOD that would cost all that peers save.
     const mayCompare = mapped !== undefined && kind === "live" && !range;
-    const isCostly =
-      folder.isProbeCostly || (mayCompare && isWithin(options.manifestMaxAgeMs, credential.comparedAtMs));
-    if (isCostly && isWithin(options.manifestMaxAgeMs, credential.acceptedAtMs)) return undefined;
-    if (mayCompare && !isNewest && isWithin(RETRY_MS, credential.sampledAtMs))
+    const isCostly = folder.isProbeCostly || (mayCompare && holds(credential.comparedAtMs));
+    if (isCostly && holds(credential.acceptedAtMs)) return undefined;
+    if (
+      mayCompare &&
+      !isNewest &&
+      clock.now() - (credential.sampledAtMs ?? Number.NEGATIVE_INFINITY) < RETRY_MS
+    )
       return failed(
         "resource-missing",
         `${withoutQuery(lookup.name)} has no length, and is not among its playlist's newest.`,

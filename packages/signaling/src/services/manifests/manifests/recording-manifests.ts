@@ -1,7 +1,8 @@
 import { type ByteCache, keyFor, shared } from "../common/cache.ts";
 import type { Caller } from "../common/caller.ts";
 import { type Failure, failed, isOutage, isTransient, QUEUE_FULL } from "../common/failure.ts";
-import { type DigestCache, RECHECK_MS } from "../digests/digest-cache.ts";
+import { RECHECK_MS } from "../digests/access.ts";
+import type { DigestCache } from "../digests/digest-cache.ts";
 import type { Digested } from "../digests/piece-digest.ts";
 import { SEGMENT_MAX_AGE_MS } from "../digests/versions.ts";
 import type { CachingParts } from "../origin/common-parts.ts";

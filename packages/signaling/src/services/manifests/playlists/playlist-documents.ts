@@ -5,7 +5,7 @@ import type { Caller } from "../common/caller.ts";
 import { type Failure, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "../common/failure.ts";
 import { folderOf } from "../common/naming.ts";
 import type { Section } from "../common/section.ts";
-import { RECHECK_MS } from "../digests/digest-cache.ts";
+import { RECHECK_MS } from "../digests/access.ts";
 import type { CachingParts } from "../origin/common-parts.ts";
 import { CODINGS, decompress } from "../origin/content-coding.ts";
 import type { ResponseDate } from "../origin/response-head.ts";
