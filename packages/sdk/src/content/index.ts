@@ -54,6 +54,7 @@ export {
   withoutPlayerParameters,
   withoutSession,
 } from "./stream-urls.ts";
+export { isOfTrack, trackOfPair } from "./track-names.ts";
 export { type UrlDifference, urlDifference } from "./url-difference.ts";
 export { normalizePath } from "./url-path.ts";
 export { withoutParameters } from "./url-query.ts";

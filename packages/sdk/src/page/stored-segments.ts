@@ -13,7 +13,7 @@ import { hashFile } from "../client/segments/file-hashes.ts";
 import type { Playback, RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
 import { fetchAndCopy } from "../client/segments/segment-copy.ts";
 import { type GroupedSegment, TitleIndex } from "../client/segments/stored/title-index.ts";
-import { withoutNumber } from "../client/segments/tracks.ts";
+import { TrackSamples } from "../client/segments/track-samples.ts";
 import type { Account } from "../client/stats/account.ts";
 import type { WaitingPresence } from "../client/waiting-plugin.ts";
 import type { FileHashes } from "../content/manifest.ts";
@@ -33,7 +33,6 @@ export { VERSION as version } from "../base/version.ts";
 /** A busy disk delays a segment's bytes by no more than this. */
 const READ_MS = 1000;
 const MAX_TITLES = 8;
-const MAX_TRACKS = 16 * MAX_TITLES;
 
 /** See `Visit`. */
 interface StoredVisit {
@@ -65,6 +64,7 @@ class StoredReader {
   readonly #lasting = { index: openSegmentIndex(), storage: pageStorage };
   readonly #titles = new Map<string, TitleIndex>();
   readonly #compared = new WeakSet<HeldSegment>();
+  readonly #served = new TrackSamples();
   #service: ManifestServiceInfo | undefined;
 
   constructor(visit: StoredVisit) {
@@ -92,8 +92,8 @@ class StoredReader {
     const response = await readSegment(reuse.entry.file, url);
     if (!response) return undefined;
     visit.account.add("storeBytes", reuse.entry.file.sizeBytes);
-    visit.storedTracks ??= new Map();
-    dropOldest(visit.storedTracks.set(withoutNumber(url), [url, playback]), MAX_TRACKS);
+    this.#served.add(url, playback);
+    visit.storedTracks = this.#served.all;
     visit.onHeld?.();
     return range ? asRange(response, url, range) : response;
   }

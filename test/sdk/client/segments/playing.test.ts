@@ -8,8 +8,9 @@ import { simSegment } from "#test/simulator/sim-content.ts";
 function played(paths: readonly string[], apartMs = 4000) {
   const resources = paths.map((path) => simSegment(path, /audio|low/.test(path) ? 60_000 : 900_000));
   const track = new PlayedTrack(new Geometry({ base: undefined, resources }));
+  const partMs = /\d[._](part)?\d\./.test(paths[0] ?? "") ? 500 : undefined;
   return resources.map(({ sizeBytes }, resource) =>
-    track.requested({ resource, start: 0, end: sizeBytes }, resource * apartMs),
+    track.requested({ resource, start: 0, end: sizeBytes, partMs }, resource * apartMs),
   );
 }
 
@@ -18,6 +19,7 @@ for (const [name, position] of [
   [(track: number, n: number) => `seg-${n}-v${track}-a1.ts`, 31],
   [(track: number, n: number) => `chunk-stream${track}-000${n}.m4s`, 31],
   [(track: number, n: number) => `v${track}/seg${n >> 1}.${n % 2}.m4s`, 15_001],
+  [(track: number, n: number) => `v${track}/seg${n >> 1}_part${n % 2}.m4s`, 15_001],
 ] as const)
   test(`viewers of ${name(1, 31)} agree on their track, wherever they began, and differ from another rendition`, () => {
     const last = (track: number, from: number) => played([0, 1, 2].map((n) => name(track, from + n))).at(-1);

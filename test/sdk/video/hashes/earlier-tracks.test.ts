@@ -4,9 +4,9 @@ import { EarlierTracks } from "#sdk/video/hashes/earlier-tracks.ts";
 
 const CDN = "https://cdn.example/";
 
-function taken(stored: readonly string[], played: string): string[] {
+function taken(stored: readonly string[], name: string): string[] {
   const tracks = new EarlierTracks(stored.map((path) => ({ key: CDN + path })));
-  return tracks.take(CDN + played).map(({ key }) => key.slice(CDN.length));
+  return tracks.take(CDN + name).map(({ key }) => key.slice(CDN.length));
 }
 
 for (const name of [
@@ -22,17 +22,15 @@ for (const name of [
       name.replace("R", `${height}`).replaceAll("N", `${number}`);
     const rendition = (height: number) => [1, 2, 3, 4].map((number) => pathOf(height, number));
     const stored = [...rendition(720), ...rendition(1080), pathOf(2160, 1)];
-    const played = (height: number, number: number) => pathOf(height, number).replace(/\?rivulet.*/, "");
-    assert.deepEqual(taken(stored, played(720, 1)), rendition(720));
-    assert.deepEqual(taken(stored, played(720, 9)), rendition(720));
-    assert.deepEqual(taken(stored, played(360, 1)), []);
+    const track = (height: number) =>
+      name
+        .replace("R", `${height}`)
+        .replace(/\?rivulet.*/, "")
+        .replace("N", "*");
+    assert.deepEqual(taken(stored, track(720)), rendition(720));
+    assert.deepEqual(taken(stored, track(360)), []);
   });
 
 test("a segment whose name has no order stands only for itself", () => {
   assert.deepEqual(taken(["a8f3.ts", "c21e.ts"], "a8f3.ts"), ["a8f3.ts"]);
-});
-
-test("the playlist's next segment shows which number is not the rendition's", () => {
-  const tracks = new EarlierTracks([360, 720, 1080].map((height) => ({ key: `${CDN}${height}/1.ts` })));
-  assert.deepEqual(tracks.take(`${CDN}360/1.ts`, `${CDN}360/2.ts`), []);
 });

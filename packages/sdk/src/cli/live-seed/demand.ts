@@ -1,5 +1,5 @@
 import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
-import { TrackNames } from "../../client/segments/tracks.ts";
+import { TrackNames } from "../../content/track-names.ts";
 import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 
 /** Of each track, only this many segments at the live edge are seeded. */

@@ -1,9 +1,9 @@
 import { scramble } from "../../base/rendezvous.ts";
 import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
+import { TrackNames } from "../../content/track-names.ts";
 import type { Playing } from "../../protocol/signaling/announce.ts";
 import type { Segment } from "./segment-predictor.ts";
-import { TrackNames } from "./tracks.ts";
 
 /**
  * The main track gives way to a smaller one, as after an ABR downswitch, once it was absent for this many requests and
@@ -11,8 +11,10 @@ import { TrackNames } from "./tracks.ts";
  */
 const RECENT_REQUESTS = 3;
 const RECENT_MS = 10 * second;
-/** The two numbers of a low-latency part, `12.3` or `12.part3`. */
-const PART_NUMBERS = /(\d+)\.(?:part)?(\d+)(?=\.\w+$)/;
+/** Makes a URL of a manifest's path. It is part of the names whose hashes the tracker compares. */
+const ROOT = "///";
+/** Positions for each segment of a track with LL-HLS parts. */
+const MAX_PARTS = 1000;
 
 /**
  * Names the track that a player takes most bytes from, and its position there, so that the tracker can list peers that
@@ -44,10 +46,12 @@ export class PlayedTrack {
     return this.#geometry.isBroadcast ? { track: hashOf(name) } : playingOf(place);
   }
 
-  #placeOf({ resource, start, end }: Segment): TrackPlace | undefined {
+  #placeOf({ resource, start, end, partMs }: Segment): TrackPlace | undefined {
     const { path, sizeBytes } = this.#geometry.resource(resource);
     if (end - start < sizeBytes && !this.#geometry.live) return { name: path, position: start };
-    return placeInTrack(path, this.#tracks);
+    const [url, isPart] = [ROOT + path, partMs !== undefined];
+    const name = this.#tracks.played(url, { isPart });
+    return name === undefined ? undefined : { name, position: positionIn(name, url, isPart) };
   }
 }
 
@@ -56,16 +60,18 @@ interface TrackPlace {
   readonly position: number;
 }
 
-/** Adds a segment's path to those that `tracks` has seen. Undefined while its track has no name. */
-export function placeInTrack(path: string, tracks: TrackNames): TrackPlace | undefined {
-  const url = `///${path.replace(PART_NUMBERS, (_, whole: string, part: string) => whole + part.padStart(3, "0"))}`;
-  tracks.played(url);
-  const name = tracks.nameOf(url);
-  if (name === undefined) return undefined;
-  return { name, position: Number.parseInt(url.slice(name.indexOf("*")), 10) };
+/** What a viewer of this segment announces, if its track has this name. */
+export function playingAt(name: string, url: string): Playing {
+  return playingOf({ name: ROOT + name, position: positionIn(name, url, false) });
 }
 
-export function playingOf({ name, position }: TrackPlace): Playing {
+function positionIn(name: string, url: string, isPart: boolean): number {
+  const [first, part] = url.slice(name.indexOf("*")).match(/\d+/g)?.map(Number) ?? [];
+  const hasParts = isPart && name.indexOf("*") < name.lastIndexOf("*");
+  return hasParts ? Number(first) * MAX_PARTS + Number(part) : Number(first);
+}
+
+function playingOf({ name, position }: TrackPlace): Playing {
   return { track: hashOf(name), ...(Number.isSafeInteger(position) && { segment: position }) };
 }
 

@@ -13,10 +13,10 @@ import {
 } from "../../client/segments/canonical-names.ts";
 import { titleExclusion } from "../../client/segments/exclusions.ts";
 import type { Playback, RivuletRequestInit } from "../../client/segments/playback.ts";
-import { TrackNames } from "../../client/segments/tracks.ts";
 import { UnlistedCount } from "../../client/segments/unlisted.ts";
 import { findOrigin } from "../../content/origin-patterns.ts";
 import { namedSwarmId, streamSwarmId } from "../../content/stream-swarms.ts";
+import { TrackNames } from "../../content/track-names.ts";
 import { sha256 } from "../../platform/crypto.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { resultWithin } from "../../platform/timers.ts";
@@ -123,8 +123,8 @@ export class PageSwarms {
       return this.#unlisted.isMostlyUnlisted ? { is: "unlisted", manifest, segment: url } : undefined;
     }
     const segment = canonical(url);
-    this.#tracks.played(segment);
-    for (const name of [title, new Headers(headers).has("range") ? segment : this.#tracks.nameOf(segment)])
+    const hints = { isRange: new Headers(headers).has("range"), isPart: playback?.partMs !== undefined };
+    for (const name of [title, this.#tracks.played(segment, hints)])
       if (name) this.#join(await streamSwarmId(name, sha256), liveMs, playlist);
     return hasOwnTokens(title, segment) ? { is: "own-tokens", playlist, segment } : undefined;
   }

@@ -9,9 +9,9 @@ import {
   sequenceOf,
 } from "../../client/segments/played-segment.ts";
 import type { StreamNames } from "../../client/segments/stream-names.ts";
-import { partsTrack, TrackNames } from "../../client/segments/tracks.ts";
 import { isOtherSequence } from "../../content/segment-query.ts";
 import { withoutPlayerParameters, withoutSession } from "../../content/stream-urls.ts";
+import { TrackNames, trackOfPair } from "../../content/track-names.ts";
 
 const MAX_REQUESTED = 1024;
 /** Two players of one title repeat each other's requests all the time. */
@@ -77,10 +77,10 @@ export class Playhead {
     const next = nextSegments(plain, playback);
     // Players switch away from the rendition that they start with.
     const following = playback.dueInMs ? next[0] : undefined;
-    const ofParts = playback.partMs === undefined ? undefined : partsTrack(canonical);
-    const name = range
-      ? canonical
-      : (ofParts ?? this.#tracks.nameOf(canonical) ?? this.#nameByNext(canonical, following));
+    const name =
+      this.#tracks.nameOf(canonical, { isRange: !!range, isPart: playback.partMs !== undefined }) ??
+      // A viewer then meets others of its rendition a segment sooner.
+      (following && trackOfPair(canonical, this.#names.canonical(following.url)));
     const track = name ?? new URL(".", canonical).href;
     const pattern = withoutSession(track) + (range ? "#*" : "");
     return {
@@ -97,13 +97,5 @@ export class Playhead {
 
   #idOf(segment: PlayedSegment): string {
     return idOfSegment(this.#names.pathOf(segment), segment);
-  }
-
-  /** A track's first segment has a name too if the player gives the next. A viewer then meets others of its rendition sooner. */
-  #nameByNext(canonical: string, next: { readonly url: string } | undefined): string | undefined {
-    const pair = new TrackNames();
-    pair.played(canonical);
-    if (next) pair.played(this.#names.canonical(next.url));
-    return pair.nameOf(canonical);
   }
 }

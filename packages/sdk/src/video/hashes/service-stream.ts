@@ -326,7 +326,9 @@ export class ServiceStream implements StreamHashes {
     if (!this.#listed(segment)) await wait.forList(this.#lists.loading(segment.pattern));
     // For all of the time: if a large audience sent requests for each late list, the next one would be later.
     if (!this.#listed(segment))
-      await wait.forList(this.#lists.pushed(segment.pattern, this.#names.pushedAs(segment)));
+      await wait.forList(
+        this.#lists.pushed(segment.pattern, { ...segment, url: this.#names.pushedAs(segment) }),
+      );
     const file = this.#listed(segment);
     if (file || wait.listMs <= 0) {
       const ahead = file ? this.#segments.ahead(file, MIN_AHEAD) : 0;

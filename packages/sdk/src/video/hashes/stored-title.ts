@@ -9,6 +9,7 @@ import {
 } from "../../client/segments/stored/placement.ts";
 import { type LastingIndex, type Reuse, TitleIndex } from "../../client/segments/stored/title-index.ts";
 import type { SegmentPlace } from "../../content/segment-query.ts";
+import { trackOfPair } from "../../content/track-names.ts";
 import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import { EarlierTracks } from "./earlier-tracks.ts";
 import type { ListedSegments } from "./listed-segments.ts";
@@ -74,12 +75,14 @@ export class StoredTitle {
   }
 
   /** This page's user may play a segment. Offers what earlier pages have stored of its track, and resolves with that. */
-  async offerTrack({ url, next }: PlayedSegment): Promise<SegmentPlace[]> {
+  async offerTrack({ url, range, next, track, isNamed }: PlayedSegment): Promise<SegmentPlace[]> {
     const earlier = await this.#earlier;
     if (!maySeed(this.#parts)) return [];
     const { canonical } = this.#parts.names;
-    const track = earlier.take(canonical(url), next[0] && canonical(next[0].url));
-    return (await this.#offer(track, false)).map(({ place }) => place);
+    // A switch of renditions can make their number look like the one that advances, and the playlist's order cannot.
+    const ofPlaylist = !range && next[0] && trackOfPair(canonical(url), canonical(next[0].url));
+    const stored = earlier.take(ofPlaylist || (isNamed ? track : canonical(url)));
+    return (await this.#offer(stored, false)).map(({ place }) => place);
   }
 
   close(): void {

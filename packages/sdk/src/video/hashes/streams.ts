@@ -68,7 +68,7 @@ export class Streams implements Hooks, SegmentServer {
     if (this.#isStopped(playback)) return void debug.toOrigin(url, "its title was stopped");
     const stream = this.#streamOf(url, playback);
     this.#withheld.restore(stream.playlist);
-    this.#withheld.played(stream.playlist, url);
+    this.#withheld.played(stream.playlist, url, playback);
     const wait = new HashesWait(request, environment.now);
     const listing = session.manifests.listing(url, true);
     const open = listing ?? session.manifests.liveFor(url);
@@ -157,7 +157,7 @@ export class Streams implements Hooks, SegmentServer {
     url: string,
     playback: Playback | undefined,
   ): { stream?: Stream; listing?: OpenManifest | undefined } {
-    this.#withheld.played(playlistOf(playback), url);
+    this.#withheld.played(playlistOf(playback), url, playback);
     if (this.#isStopped(playback)) {
       this.#withheld.withhold(playlistOf(playback));
       return {};

@@ -1,10 +1,12 @@
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import type { PluginSession } from "../../client/plugin.ts";
-import { withoutNumber } from "../../client/segments/tracks.ts";
+import type { Playback } from "../../client/segments/playback.ts";
+import { nextSegments } from "../../client/segments/played-segment.ts";
+import { isOfTrack, TrackNames, trackOfPair } from "../../content/track-names.ts";
 import type { Input } from "../../engine/io.ts";
 
 interface Title {
-  /** The listed URLs of the segments that its player has loaded, without their numbers. */
+  readonly names: TrackNames;
+  /** Those that its player has loaded, by their listed URLs. */
   readonly tracks: Set<string>;
   /** What gives the withheld pieces back to the engine. */
   readonly restoring: Input[];
@@ -23,13 +25,14 @@ export class WithheldSegments {
     this.#session = session;
   }
 
-  played(playlist: string | undefined, url: string): void {
-    const open = this.#session.manifests.listing(url, true);
-    const resource = open?.manifest.findMedia(url);
-    if (!open || resource === undefined) return;
-    const title = this.#titles.get(playlist) ?? { tracks: new Set(), restoring: [] };
+  played(playlist: string | undefined, url: string, playback: Playback | undefined): void {
+    const [listed, next] = [url, playback && nextSegments(url, playback)[0]?.url].map((one) =>
+      this.#listed(one),
+    );
+    if (!listed) return;
+    const title = this.#titles.get(playlist) ?? { names: new TrackNames(), tracks: new Set(), restoring: [] };
     this.#titles.set(playlist, title);
-    title.tracks.add(trackOf(open, resource));
+    title.tracks.add(title.names.played(listed) ?? (next && trackOfPair(listed, next)) ?? listed);
   }
 
   withhold(playlist: string | undefined): void {
@@ -39,7 +42,9 @@ export class WithheldSegments {
       const { content, geometry } = open.manifest;
       open.pausePrefetch(playlist);
       for (let piece = geometry.first; piece < geometry.end; piece++) {
-        if (!open.engine.has(piece) || !title.tracks.has(trackOf(open, geometry.resourceOf(piece)))) continue;
+        if (!open.engine.has(piece)) continue;
+        const listed = open.manifest.listedUrl(geometry.resourceOf(piece));
+        if (![...title.tracks].some((track) => isOfTrack(track, listed))) continue;
         open.input({ type: "lost", content, piece });
         // A live manifest that is opened again numbers its pieces differently.
         if (!geometry.live) title.restoring.push({ type: "found", content, piece });
@@ -51,8 +56,10 @@ export class WithheldSegments {
     for (const input of this.#titles.get(playlist)?.restoring.splice(0) ?? [])
       this.#session.engine.input(input);
   }
-}
 
-function trackOf({ manifest }: OpenManifest, resource: number): string {
-  return withoutNumber(manifest.listedUrl(resource));
+  #listed(url: string | undefined): string | undefined {
+    const { manifest } = (url && this.#session.manifests.listing(url, true)) || {};
+    const resource = manifest?.findMedia(url ?? "");
+    return resource === undefined ? undefined : manifest?.listedUrl(resource);
+  }
 }

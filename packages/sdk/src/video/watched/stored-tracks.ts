@@ -1,6 +1,6 @@
 import { parseSegmentUrl } from "../../client/segments/byte-ranges.ts";
-import { placeInTrack, playingOf } from "../../client/segments/playing.ts";
-import { TrackNames } from "../../client/segments/tracks.ts";
+import { playingAt } from "../../client/segments/playing.ts";
+import { TrackNames } from "../../content/track-names.ts";
 import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import type { Playing } from "../../protocol/signaling/announce.ts";
 
@@ -54,9 +54,7 @@ export function mainTracks(segments: readonly TrackedSegment[]): StoredTrack[] {
 
 function lastPosition(segments: readonly IndexedSegment[]): Playing | undefined {
   const tracks = new TrackNames();
-  const place = segments
-    .slice(-NAMING_SEGMENTS)
-    .map(({ key }) => placeInTrack(key, tracks))
-    .pop();
-  return place && playingOf(place);
+  const keys = segments.slice(-NAMING_SEGMENTS).map(({ key }) => key);
+  const name = keys.map((key) => tracks.played(key)).pop();
+  return name === undefined ? undefined : playingAt(name, keys.pop() ?? "");
 }

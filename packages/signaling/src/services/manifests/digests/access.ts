@@ -21,7 +21,7 @@ export type Grounds = (
   | { readonly by: "unchanged-map" | "same-signature" | "admission" }
   | { readonly by: "ticket"; readonly jitter: number }
 ) & {
-  /** When the origin accepted that request. Using the hashes never moves it. */
+  /** When the origin accepted that request. */
   readonly acceptedAtMs: number | undefined;
   /** When the viewer's signature and token expire, in ms since the epoch. */
   readonly expiries?: readonly (number | undefined)[];

@@ -1,3 +1,4 @@
+import { isOfTrack } from "@rivulet/sdk/content";
 import type { Section } from "../common/section.ts";
 
 const NUMBERS = /\d+/g;
@@ -10,10 +11,7 @@ export function matches(
   pattern: string,
   { name, range }: { readonly name: string } & Pick<Section, "range">,
 ): boolean {
-  const tokensOf = (text: string) => text.split(/(\d+|\*)/);
-  const [wanted, given] = [tokensOf(pattern), tokensOf(range ? `${name}#*` : name)];
-  const fits = (token: string, at: number) => token === given[at] || (token === "*" && at % 2 === 1);
-  return wanted.length === given.length && wanted.every(fits);
+  return isOfTrack(pattern, range ? `${name}#*` : name);
 }
 
 /** What the names of one track have in common, and possibly those of others. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { partsTrack, TrackNames } from "#sdk/client/segments/tracks.ts";
+import { isOfTrack, TrackNames } from "#sdk/content/track-names.ts";
 
 const CDN = "https://cdn1.example:8443";
 
@@ -38,7 +38,9 @@ test("a repeated URL, and names without an order, are no track", () => {
 test("LL-HLS parts that are numbered within each segment have one track, with both numbers left out", () => {
   const names = ["seg12.3.m4s", "v1_seg12_part10.mp4?v=2", "video1_part123.mp4", "part7.m4s", "12/3.m4s"];
   assert.deepEqual(
-    names.map((name) => partsTrack(`${CDN}/live/${name}`)?.replace(`${CDN}/live/`, "")),
+    names.map((name) =>
+      new TrackNames().played(`${CDN}/live/${name}`, { isPart: true })?.replace(`${CDN}/live/`, ""),
+    ),
     ["seg*.*.m4s", "v1_seg*_part*.mp4?v=2", undefined, undefined, undefined],
   );
 });
@@ -53,4 +55,12 @@ test("a time and a counter that both advance are one track, and a switch of rend
   assert.equal(nameAfter(...twice), "/l_2_*_*.m4s");
   assert.equal(nameAfter("/v1/6.ts", "/v1/7.ts", "/v2/8.ts"), undefined);
   assert.equal(nameAfter("/v1/6.ts", "/v1/7.ts", "/v2/8.ts", "/v2/9.ts"), "/v2/*.ts");
+});
+
+test("a track's name stands for any number in the place of each star, and for nothing else", () => {
+  const urls = ["v1/7.ts", "v1/0123.ts", "v2/7.ts", "v1/7a.ts", "v1/.ts", "v1/7.ts?v=2"];
+  assert.deepEqual(
+    urls.filter((url) => isOfTrack("v1/*.ts", url)),
+    ["v1/7.ts", "v1/0123.ts"],
+  );
 });
