@@ -43,6 +43,8 @@ test("no type of frame for which a released peer would hang up is sent to one", 
     if (frame?.type === "gzip-chunk") continue;
     // handlers/sharing.test.ts shows the same for these.
     if (frame?.type === "proofs" || frame?.type === "files") continue;
+    // handlers/queries.test.ts shows it for these.
+    if (frame?.type === "query" || frame?.type === "hits") continue;
     // engine.video.test.ts shows it for this one.
     if (frame?.type === "expecting") continue;
     if (frame?.type === "chain")

@@ -73,6 +73,8 @@ const ENDLESS = new Set([
   "roster",
   "chain",
   "proofs",
+  "query",
+  "hits",
   "files",
 ]);
 

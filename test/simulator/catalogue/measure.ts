@@ -10,6 +10,8 @@ export type Totals = Record<
   | TitleCause
   | "originBytes"
   | "originRequests"
+  | "serviceRequests"
+  | "signedServiceRequests"
   | "loadedBytes"
   | "loadedSegments"
   | "boundBytes"
@@ -69,13 +71,15 @@ export function offloadOf({ originBytes, loadedBytes }: Totals): number {
   return 1 - originBytes / loadedBytes;
 }
 
-function totalsOf({ world, pages, bytes }: CatalogueShow, top: Title): Totals {
+function totalsOf({ world, pages, bytes, service }: CatalogueShow, top: Title): Totals {
   const sum = (name: "loadedBytes" | "loadedSegments" | "loadedMs" | "stalledMs", some = pages): number =>
     some.reduce((total, { player }) => total + player.totals[name], 0);
   return {
     ...bytes.byCause,
     originBytes: world.origin.bytes,
     originRequests: world.origin.requests,
+    serviceRequests: service.plain,
+    signedServiceRequests: service.signed,
     boundBytes: bytes.boundBytes,
     topOriginBytes: bytes.byTitle.get(top) ?? 0,
     topLoadedBytes: sum(

@@ -1,10 +1,17 @@
 import { Geometry } from "#sdk/content/geometry.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
+import { fileLocator } from "#sdk/protocol/knowledge.ts";
+import type { PeerSearch } from "#sdk/video/hashes/peer-search.ts";
 import { contentNo, type SimContent } from "../sim-content.ts";
 import type { SimHost } from "../sim-host.ts";
 
 /** Beyond the numbers of swarms. */
 const FIRST_CONTENT = 1_000_000;
+
+/** In place of `segmentName`: all titles have the same paths here. */
+export function nameOf(file: Resource): number {
+  return fileLocator(file);
+}
 
 /** A page's private content for one title: which resource each segment is, and which of them the store has. */
 export class PageContent implements SimContent {
@@ -12,10 +19,13 @@ export class PageContent implements SimContent {
   readonly geometry = Geometry.growing();
   /** Called with the engine's `company` events. */
   onCompany: ((hasCompany: boolean) => void) | undefined;
+  onAvailability: ((segments: Parameters<PeerSearch["found"]>[0]) => void) | undefined;
   readonly #host: SimHost;
   readonly #resources = new Map<Resource, number>();
   /** By resource. */
   readonly #files: Resource[] = [];
+
+  readonly #unnamed: [name: number, resource: number][] = [];
 
   /** `number` tells a page's contents apart. */
   constructor(host: SimHost, number: number) {
@@ -34,6 +44,7 @@ export class PageContent implements SimContent {
       const resource = this.geometry.add(file);
       this.#resources.set(file, resource);
       this.#files[resource] = file;
+      this.#unnamed.push([nameOf(file), resource]);
     }
     return this.#resources.get(file) as number;
   }
@@ -51,7 +62,13 @@ export class PageContent implements SimContent {
       this.add(file);
       for (const piece of this.piecesOf(file)) this.#host.disk.keep(this.content, piece);
     }
+    this.sendNames();
     this.#host.input({ type: "content-grew", content: this.content });
+  }
+
+  /** Tells the engine the names of the files that were added. */
+  sendNames(): void {
+    this.#host.input({ type: "segments-named", content: this.content, names: this.#unnamed.splice(0) });
   }
 
   fileOf(piece: number): Resource | undefined {

@@ -6,6 +6,7 @@ import type { SegmentName } from "../video/playlist.ts";
 import type { World } from "../world.ts";
 import { PageContent } from "./page-content.ts";
 import { BUFFER, type Past, type Watched } from "./past.ts";
+import type { ServiceRequests } from "./service-requests.ts";
 import type { TitleBytes } from "./title-bytes.ts";
 import { TitlePlaylist } from "./title-playlist.ts";
 import { WaitingPage } from "./waiting-page.ts";
@@ -20,6 +21,7 @@ interface PageParts {
   readonly visit: TitleVisit;
   readonly past: Past;
   readonly bytes: TitleBytes;
+  readonly service: ServiceRequests;
 }
 
 /** A viewer's page with the README's set-up: its player, the titles that it offers, and its engine once a peer has come. */
@@ -44,7 +46,15 @@ export class Page {
     this.visit = visit;
     this.hasMetPeer = past.hasMetPeer;
     const content = this.#newContent();
-    this.#playlist = new TitlePlaylist({ world, host, title, content, store, loaded });
+    this.#playlist = new TitlePlaylist({
+      world,
+      host,
+      title,
+      content,
+      store,
+      loaded,
+      service: parts.service,
+    });
     const wake = (isForWatched: boolean): void => {
       this.hasMetPeer ||= !isForWatched;
       this.player.wake();
@@ -53,6 +63,7 @@ export class Page {
     this.#waiting.join(title.swarm);
     for (const segment of loaded.slice(-2)) this.#onLoaded(segment);
     host.onEvent = (event) => {
+      if (event.type === "availability") content.onAvailability?.(event.segments);
       if (event.type !== "company") return;
       this.hasMetPeer ||= event.content === content.content;
       this.#contents.get(event.content)?.onCompany?.(event.hasCompany);
@@ -72,6 +83,8 @@ export class Page {
       onRequest: observer.requested,
       onLoaded: (segment) => {
         observer.loaded(segment);
+        if (this.#playlist.hasCompany && !this.player.isListed)
+          this.player.playedUnlisted(title.fileOf(segment));
         this.#playlist.loaded(segment);
         this.#onLoaded(segment);
       },

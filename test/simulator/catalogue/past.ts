@@ -1,4 +1,5 @@
 import { second } from "#sdk/base/time.ts";
+import { MAX_WATCHED_TITLES } from "#sdk/client/segments/stored/watch-list.ts";
 import { WANTED_SOURCES } from "#sdk/engine/handlers/sources.ts";
 import { renditionOf } from "../audience/offload-bound.ts";
 import type { Viewer } from "../audience/viewers.ts";
@@ -12,8 +13,6 @@ import type { CataloguePlan, TitleVisit } from "./world.ts";
 
 /** hls.js's `maxBufferLength` and `maxBufferSize`. */
 export const BUFFER = { maxBufferMs: 30 * second, maxBufferBytes: 60_000_000 };
-/** A page offers this many, the latest. */
-const MAX_WATCHED_TITLES = 8;
 
 /** What an earlier page has loaded. */
 export interface Viewed {
@@ -115,7 +114,11 @@ export class Pasts {
         .at(-1);
       return last && viewer.shares ? { title, loaded, last } : [];
     });
-    return { store, viewed, watched: watched.slice(-MAX_WATCHED_TITLES) };
+    return {
+      store,
+      viewed,
+      watched: watched.sort((a, b) => b.loaded.length - a.loaded.length).slice(0, MAX_WATCHED_TITLES),
+    };
   }
 }
 

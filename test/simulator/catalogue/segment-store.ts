@@ -1,58 +1,53 @@
+import { toHex } from "#sdk/base/bytes.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
+import { PieceIndex } from "#sdk/platform/store/indexeddb-records.ts";
+import { SparedSegments } from "#sdk/platform/store/spared-segments.ts";
 
-/** Of the quota, as in `platform/store/spared-segments.ts`. */
-const BEGINNING_SHARE = 1 / 4;
-const UNREAD_SHARE = 3 / 4;
+const KEYS = new WeakMap<Resource, string>();
 
-/**
- * The segments that a browser keeps of titles from a CDN on another origin, with an engine or without. The least recently played are
- * evicted at the quota, except the first ones that the open page has stored, and the next ones that no peer has read.
- */
+function keyOf(file: Resource): string {
+  const key = KEYS.get(file) ?? toHex(file.root);
+  KEYS.set(file, key);
+  return key;
+}
+
+/** The segments that a browser keeps of titles from a CDN on another origin, by the real store's index and rule for eviction. */
 export class SegmentStore {
   onEvicted: ((file: Resource) => void) | undefined;
   readonly #quotaBytes: number;
-  /** The least recently played first. */
-  readonly #files = new Set<Resource>();
-  /** For each, whether it stays so after a peer has read it. */
-  readonly #spared = new Map<Resource, boolean>();
-  #bytes = 0;
-  #sparedBytes = 0;
+  readonly #index = new PieceIndex(() => 0);
+  readonly #files = new Map<string, Resource>();
+  #spared = new SparedSegments();
 
   constructor(quotaBytes: number) {
     this.#quotaBytes = quotaBytes;
   }
 
   has(file: Resource): boolean {
-    return this.#files.has(file);
+    return this.#files.has(keyOf(file));
   }
 
+  /** A page plays one title. */
   add(file: Resource): void {
-    const isStored = this.#files.delete(file);
-    this.#files.add(file);
-    if (isStored) return;
-    this.#bytes += file.sizeBytes;
-    if (this.#sparedBytes + file.sizeBytes <= UNREAD_SHARE * this.#quotaBytes) {
-      this.#sparedBytes += file.sizeBytes;
-      this.#spared.set(file, this.#sparedBytes <= BEGINNING_SHARE * this.#quotaBytes);
-    }
-    for (const oldest of this.#files) {
-      if (this.#bytes <= this.#quotaBytes) break;
-      if (this.#spared.has(oldest)) continue;
-      this.#files.delete(oldest);
-      this.#bytes -= oldest.sizeBytes;
-      this.onEvicted?.(oldest);
+    const [index, key] = [this.#index, keyOf(file)];
+    this.#spared.played(key, undefined);
+    this.#files.set(key, file);
+    index.use(key, file.sizeBytes);
+    if (index.bytes <= this.#quotaBytes) return;
+    const spared = this.#spared.within(this.#quotaBytes, index);
+    for (const evicted of index.evict(index.bytes - this.#quotaBytes, (one) => !spared.has(one))) {
+      const gone = this.#files.get(evicted) as Resource;
+      this.#files.delete(evicted);
+      this.onEvicted?.(gone);
     }
   }
 
   /** A peer reads it. */
   read(file: Resource): void {
-    if (this.#spared.get(file) !== false) return;
-    this.#spared.delete(file);
-    this.#sparedBytes -= file.sizeBytes;
+    this.#spared.read(keyOf(file));
   }
 
   closePage(): void {
-    this.#spared.clear();
-    this.#sparedBytes = 0;
+    this.#spared = new SparedSegments();
   }
 }

@@ -2,6 +2,7 @@ import { PLAYER_BYTES, scriptMs, showWorld, TAG_BYTES } from "../audience/show.t
 import type { World } from "../world.ts";
 import { Page } from "./page.ts";
 import { type Past, Pasts } from "./past.ts";
+import { ServiceRequests } from "./service-requests.ts";
 import { TitleBytes } from "./title-bytes.ts";
 import type { CataloguePlan, TitleVisit } from "./world.ts";
 
@@ -10,11 +11,13 @@ export class CatalogueShow {
   readonly world: World;
   readonly pages: Page[] = [];
   readonly bytes: TitleBytes;
+  readonly service: ServiceRequests;
 
   constructor(plan: CataloguePlan) {
     this.world = showWorld({ seed: plan.seed, hasPeers: true, hashes: "service" });
     this.bytes = new TitleBytes(this.world);
     const { queue, random } = this.world;
+    this.service = new ServiceRequests(queue);
     const pasts = new Pasts(plan);
     for (const visit of plan.visits) {
       // Those who are watching already enter within one segment's time.
@@ -30,7 +33,7 @@ export class CatalogueShow {
     let page: Page | undefined;
     world.queue.after(visit.joinsAt < 0 ? 0 : scriptMs(host, PLAYER_BYTES + TAG_BYTES), () => {
       if (host.hasLeft) return;
-      page = new Page({ world, host, visit, past, bytes });
+      page = new Page({ world, host, visit, past, bytes, service: this.service });
       this.pages.push(page);
     });
     world.queue.at(visit.leavesAt, () => {

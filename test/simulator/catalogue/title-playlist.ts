@@ -3,18 +3,19 @@ import { second } from "#sdk/base/time.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { NAMED_SEGMENTS } from "#sdk/content/segment-query.ts";
 import { ListedPredictor } from "#sdk/video/hashes/listed-predictor.ts";
+import { AHEAD_SEGMENTS, MIN_AHEAD, PeerSearch, RESPONSE_WAIT_MS } from "#sdk/video/hashes/peer-search.ts";
 import { HashesWait, type PlaybackGet } from "#sdk/video/hashes/wait.ts";
 import type { SimHost } from "../sim-host.ts";
 import type { Ladder, Playlist, SegmentName } from "../video/playlist.ts";
 import { HASHING_MS } from "../video/service-playlist.ts";
 import type { World } from "../world.ts";
-import type { PageContent } from "./page-content.ts";
+import { nameOf, type PageContent } from "./page-content.ts";
 import { BUFFER } from "./past.ts";
 import type { SegmentStore } from "./segment-store.ts";
+import type { ServiceRequests } from "./service-requests.ts";
 import type { Title } from "./title.ts";
 
-/** As in `video/hashes/service-stream.ts`. */
-const MIN_AHEAD = 2;
+const TRACK = "video";
 /** As in `video/hashes/meeting.ts`. */
 const ANNOUNCE_MS = second / 2;
 
@@ -26,11 +27,12 @@ interface TitlePlaylistParts {
   readonly store: SegmentStore;
   /** Before the simulation began. */
   readonly loaded: readonly SegmentName[];
+  readonly service: ServiceRequests;
 }
 
 /**
- * A model of `video/hashes/service-stream.ts` for VOD. The page has a content of its own. It requests hashes from the manifest
- * service only while it has company, and offers what its store has.
+ * A model of `video/hashes/service-stream.ts` for VOD. The page has a content of its own. It requests the hashes of what
+ * peers have, and offers what its store has.
  */
 export class TitlePlaylist implements Playlist {
   readonly ladder: Ladder;
@@ -40,18 +42,20 @@ export class TitlePlaylist implements Playlist {
   readonly swarms: ContentId[];
   readonly predictor: ListedPredictor;
   readonly stored: number[] = [];
+  hasCompany = false;
   readonly #parts: TitlePlaylistParts;
   /** Before the engine ran. */
   readonly #loaded: Resource[];
   readonly #listed = new Set<Resource>();
-  #hasCompany = false;
+  readonly #search: PeerSearch;
+  #isRequesting = false;
   #announcedAt = 0;
   #isRunning = false;
-  /** Continues the lookup that waits for company or for a list. */
+  /** Continues the lookup that waits for company, for peers or for a list. */
   #onNews: (() => void) | undefined;
 
   constructor(parts: TitlePlaylistParts) {
-    const { title, content, loaded } = parts;
+    const { world, host, title, content, loaded } = parts;
     this.#parts = parts;
     this.ladder = title.recording.ladder;
     this.first = loaded.length;
@@ -60,8 +64,16 @@ export class TitlePlaylist implements Playlist {
     this.swarms = [title.swarm];
     this.predictor = new ListedPredictor(content.geometry);
     this.#loaded = loaded.map((segment) => title.fileOf(segment));
+    this.#search = new PeerSearch(
+      (query) => host.input({ type: "track-query", content: content.content, query }),
+      () => host.bandwidth.headroom.isOriginFull === true,
+    );
+    content.onAvailability = (segments) => {
+      this.#search.found(segments);
+      world.queue.after(0, () => this.#onNews?.());
+    };
     content.onCompany = (hasCompany) => {
-      this.#hasCompany = hasCompany;
+      this.hasCompany = hasCompany;
       this.#onNews?.();
     };
   }
@@ -76,6 +88,8 @@ export class TitlePlaylist implements Playlist {
     this.#announcedAt = world.queue.now;
     this.#isRunning = true;
     start();
+    content.sendNames();
+    for (const file of this.#loaded.slice(-1)) this.#search.loaded(TRACK, nameOf(file), file);
   }
 
   /** Joins a rendition's swarm. */
@@ -99,24 +113,43 @@ export class TitlePlaylist implements Playlist {
     if (dueInMs > 0) this.meet(segment.rendition);
     const playback = { dueInMs, durationMs: this.ladder.segmentMs, targetMs: BUFFER.maxBufferMs };
     const { leftMs } = new HashesWait({ playback } as PlaybackGet, () => queue.now);
-    let isRequested = false;
-    const finish = (): void => {
-      if (this.#onNews !== proceed) return;
-      this.#onNews = undefined;
-      then(this.#listed.has(file) ? this.#add(file) : undefined);
-    };
-    const proceed = (): void => {
-      const isListed = this.#listed.has(file);
-      if (this.#hasCompany && !isRequested && (!isListed || this.#runsShort(segment))) {
-        isRequested = true;
-        this.#request(segment);
+    const endsAt = queue.now + leftMs;
+    const name = nameOf(file);
+    const search = this.#search;
+    const finish = (): void => then(this.#listed.has(file) ? this.#add(file) : undefined);
+    const isWanted = (): boolean => !this.#listed.has(file) && search.of(name) === "held";
+    const list = (): void => {
+      if (isWanted() && queue.now < endsAt) {
+        this.#request([file, ...this.#unlistedAhead(segment, AHEAD_SEGMENTS)]);
+        return this.#until(() => !this.#isRequesting, endsAt, finish);
       }
-      if (isListed && (this.#hasCompany || isRequested)) finish();
+      this.#requestAhead(segment);
+      finish();
     };
-    this.#onNews = proceed;
-    proceed();
-    queue.after(Math.min(leftMs, this.#announcedAt + ANNOUNCE_MS - queue.now), () => isRequested || finish());
-    queue.after(leftMs, finish);
+    const awaitHolder = (): void => {
+      const isDone = (): boolean => this.#listed.has(file) || search.of(name) !== "loading";
+      search.loading(TRACK, name);
+      this.#until(isDone, endsAt, () => this.#until(() => !isWanted() || !this.#isRequesting, endsAt, list));
+    };
+    const query = (): void => {
+      if (!this.hasCompany) return finish();
+      search.requested(TRACK, [file, ...this.#ahead(segment, NAMED_SEGMENTS - 1)].map(nameOf));
+      const isKnown = (): boolean => this.#listed.has(file) || search.of(name) !== "unknown";
+      this.#until(isKnown, Math.min(endsAt, queue.now + RESPONSE_WAIT_MS), awaitHolder);
+    };
+    this.#until(() => this.hasCompany, Math.min(endsAt, this.#announcedAt + ANNOUNCE_MS), query);
+  }
+
+  #until(holds: () => boolean, at: number, then: () => void): void {
+    const { queue } = this.#parts.world;
+    if (holds() || at <= queue.now) return then();
+    const check = (isLate = false): void => {
+      if (this.#onNews !== check || !(isLate || holds())) return;
+      this.#onNews = undefined;
+      then();
+    };
+    this.#onNews = check;
+    queue.after(at - queue.now, () => check(true));
   }
 
   /** The player has a segment, from wherever. */
@@ -128,21 +161,41 @@ export class TitlePlaylist implements Playlist {
     else this.#loaded.push(file);
     for (const piece of this.content.piecesOf(file))
       if (!host.stored(this.content.content).has(piece)) host.finds(this.content, piece);
+    if (!this.#isRunning) return;
+    this.#search.loaded(TRACK, nameOf(file), file);
+    this.#requestAhead(segment);
   }
 
-  #runsShort({ rendition, index }: SegmentName): boolean {
-    const ahead = { rendition, index: Math.min(index + MIN_AHEAD, this.end - 1) };
-    return !this.#listed.has(this.#parts.title.fileOf(ahead));
-  }
-
-  #request({ rendition, index }: SegmentName): void {
-    const { world, host, title } = this.#parts;
-    const files = Array.from({ length: Math.min(NAMED_SEGMENTS, this.end - index) }, (_, at) =>
-      title.fileOf({ rendition, index: index + at }),
+  #ahead({ rendition, index }: SegmentName, most: number): Resource[] {
+    return Array.from({ length: Math.min(most, this.end - index - 1) }, (_, at) =>
+      this.#parts.title.fileOf({ rendition, index: index + 1 + at }),
     );
+  }
+
+  #unlistedAhead(segment: SegmentName, most: number): Resource[] {
+    return this.#ahead(segment, most).filter(
+      (file) => this.#search.of(nameOf(file)) === "held" && !this.#listed.has(file),
+    );
+  }
+
+  #requestAhead(segment: SegmentName): void {
+    if (this.#isRequesting || this.#unlistedAhead(segment, MIN_AHEAD).length === 0) return;
+    const before = [this.#parts.title.fileOf(segment), ...this.#ahead(segment, MIN_AHEAD - 1)];
+    this.#request(
+      this.#unlistedAhead(segment, AHEAD_SEGMENTS),
+      before.filter((file) => this.#listed.has(file)).slice(-1),
+    );
+  }
+
+  /** `before`: the listed segment that they follow, if any. Without it, the player waits for the first. */
+  #request(files: readonly Resource[], before?: readonly Resource[]): void {
+    const { world, host, service } = this.#parts;
+    this.#isRequesting = true;
+    service.listed(files, !before);
     world.queue.after(world.origin.roundTripMs(host) + HASHING_MS, () => {
+      this.#isRequesting = false;
       for (const file of files) this.#listed.add(file);
-      this.predictor.listed(files.map((file) => this.#add(file)));
+      this.predictor.listed([...(before ?? []), ...files].map((file) => this.#add(file)));
       host.onGrew?.();
       this.#onNews?.();
     });
@@ -151,7 +204,9 @@ export class TitlePlaylist implements Playlist {
   #add(file: Resource): number {
     const isNew = !this.content.has(file);
     const resource = this.content.add(file);
-    if (isNew) this.#parts.host.grew(this.content);
+    if (!isNew) return resource;
+    this.content.sendNames();
+    this.#parts.host.grew(this.content);
     return resource;
   }
 }

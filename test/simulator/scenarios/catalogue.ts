@@ -21,8 +21,18 @@ export const catalogue: Scenario = {
       { name: "offload", value: offloadOf(all), meaning: "1 − origin egress ÷ bytes loaded by players" },
       {
         name: "requestRatio",
-        value: all.originRequests / all.loadedSegments,
-        meaning: "origin requests ÷ segments loaded by players",
+        value: (all.originRequests + all.serviceRequests) / all.loadedSegments,
+        meaning: "CDN requests of viewers and of the manifest service ÷ segments loaded by players",
+      },
+      {
+        name: "serviceRatio",
+        value: all.serviceRequests / all.loadedSegments,
+        meaning: "those of the service alone",
+      },
+      {
+        name: "signedRatio",
+        value: (all.originRequests + all.signedServiceRequests) / all.loadedSegments,
+        meaning: "the first of these with signed URLs",
       },
       {
         name: "offloadBound",

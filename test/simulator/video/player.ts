@@ -4,6 +4,7 @@ import { PlayedTrack } from "#sdk/client/segments/playing.ts";
 import { SegmentHistory } from "#sdk/client/segments/segment-history.ts";
 import { type Predictor, SegmentPredictor } from "#sdk/client/segments/segment-predictor.ts";
 import { setupWaitMs } from "#sdk/client/setup-wait.ts";
+import type { Resource } from "#sdk/content/manifest.ts";
 import { segmentLateMs } from "#sdk/engine/transfer/segment-deadline.ts";
 import { bufferTarget } from "#sdk/video/players/segment-source.ts";
 import type { EventQueue } from "../event-queue.ts";
@@ -167,6 +168,12 @@ export class SimPlayer {
   wake(): void {
     this.#hasPeer = true;
     if (this.#mayLoadEngine) this.#loadEngine();
+  }
+
+  /** See `OpenManifest.playedUnlisted`. */
+  playedUnlisted({ path, sizeBytes }: Pick<Resource, "path" | "sizeBytes">): void {
+    const playing = this.#track.loaded(path, sizeBytes, this.host.now);
+    if (playing) this.host.input({ type: "playing", content: this.#playlist.content.content, playing });
   }
 
   stop(): void {

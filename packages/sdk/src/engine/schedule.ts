@@ -4,6 +4,7 @@ import { sendGossip } from "./handlers/gossip.ts";
 import { leaveMeetingSwarms, meetingWakeAt, reportCompany } from "./handlers/meeting.ts";
 import { expireOriginSpeed } from "./handlers/origin-speed.ts";
 import { deliver, interestTimeoutAt, planContent } from "./handlers/planning.ts";
+import { updateQueries } from "./handlers/queries.ts";
 import { startupEndsAt } from "./handlers/segments.ts";
 import { sendDueChanges } from "./handlers/sharing.ts";
 import { dialCandidates, endDialRounds, endOverdueDials } from "./handlers/signaling.ts";
@@ -50,6 +51,7 @@ function maintainSwarm(state: EngineState, isRoutine: boolean): void {
   announceDue(state);
   dialCandidates(state);
   reportCompany(state);
+  updateQueries(state);
   state.swarmMaintainedAt = now;
   state.swarmAt = Math.min(
     state.membership.wakeAt,

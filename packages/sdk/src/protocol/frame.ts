@@ -14,6 +14,7 @@ import { type IntroduceFrame, introduce } from "./frames/introduce.ts";
 import { type OpenFrame, open } from "./frames/open.ts";
 import { type PeersFrame, peers } from "./frames/peers.ts";
 import { type ProofsFrame, proofs } from "./frames/proofs.ts";
+import { type HitsFrame, hits, type QueryFrame, query } from "./frames/query.ts";
 import { type RejectFrame, reject } from "./frames/reject.ts";
 import { type RequestFrame, request } from "./frames/request.ts";
 import { type RosterFrame, roster } from "./frames/roster.ts";
@@ -40,6 +41,8 @@ export type Frame =
   | ChainFrame
   | ProofsFrame
   | FilesFrame
+  | QueryFrame
+  | HitsFrame
   | HeaderOnlyFrame<"close">
   | HeaderOnlyFrame<"choke">
   | HeaderOnlyFrame<"unchoke">
@@ -66,6 +69,8 @@ const CODECS: { readonly [Type in Frame["type"]]: FrameCodec<Extract<Frame, { re
   chain,
   proofs,
   files,
+  query,
+  hits,
   close: headerOnly("close", 0x03),
   choke: headerOnly("choke", 0x06),
   unchoke: headerOnly("unchoke", 0x07),

@@ -1,5 +1,6 @@
 import { toHex } from "../base/bytes.ts";
 import type { ContentId, PeerId } from "../base/ids.ts";
+import { scramble } from "../base/rendezvous.ts";
 
 /*
  * A content id is enough to download a content, and a Merkle root to download a file. These hashes show that a peer
@@ -37,6 +38,13 @@ export function fileLocator({ root }: FileIdentity): number {
   let locator = 0;
   for (let at = 0; at < 4; at++) locator = locator * 256 + (root[at] as number);
   return locator;
+}
+
+/** Stands for a track's name in announces, and for a segment's canonical URL in queries. It is quick, and proves nothing. */
+export function nameHash(name: string): number {
+  let hash = 0;
+  for (let at = 0; at < name.length; at++) hash = scramble(hash + name.charCodeAt(at));
+  return hash;
 }
 
 export function fileSwarmId(hash: SyncHasher, host: string, { root, sizeBytes }: FileIdentity): ContentId {

@@ -86,7 +86,7 @@ test("a page seeds what an earlier page has stored, without playing it again", a
   await first.load(FILM, segments);
   await whenStored(segments);
   await first.rivulet.destroy();
-  await open().load(FILM, segments.slice(-1));
+  await open().load(FILM, segments.slice(-2));
   const bob = viewer();
   await bob.follow(FILM, segments);
   assert.equal(bob.rivulet.stats.peerBytes, 7 * SEGMENT_BYTES);

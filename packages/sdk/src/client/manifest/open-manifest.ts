@@ -60,11 +60,15 @@ export class OpenManifest {
   live: LiveListing | undefined;
   /** For a growing content: whether a peer of its meeting swarms is connected or being dialled. */
   onCompany: ((hasCompany: boolean) => void) | undefined;
+  onAvailability:
+    | ((segments: Extract<EngineEvent, { type: "availability" }>["segments"]) => void)
+    | undefined;
   /** Its meeting swarms with their names, and which of them is the title's. */
   meeting: MeetingSwarms | undefined;
   readonly #parts: OpenManifestParts;
   readonly #lookup: Lookup;
   readonly #predictor: Predictor;
+  readonly #track: PlayedTrack;
   readonly #responder: Responder;
   /** Problems of a whole server are reported once, not for each of its files. */
   readonly #reportedProblems = new Set<string>();
@@ -108,7 +112,7 @@ export class OpenManifest {
       statistics,
       find: (url) => manifest.find(url),
     });
-    const track = new PlayedTrack(manifest.geometry);
+    this.#track = new PlayedTrack(manifest.geometry);
     this.#responder = new Responder({
       ...parts,
       environment: { now, fetch: parts.fetch ?? environment.fetch },
@@ -119,7 +123,7 @@ export class OpenManifest {
       bandwidth: (playback) => estimator.origin ?? playback.line ?? parts.bandwidth(),
       onSegment: (segment, playlist) => {
         this.#buffering = { playlist };
-        const playing = track.requested(segment, now());
+        const playing = this.#track.requested(segment, now());
         if (playing) input({ type: "playing", content: manifest.content, playing });
         this.#predictor.requested(segment);
         this.prefetch();
@@ -131,6 +135,17 @@ export class OpenManifest {
   /** False for the index of a split manifest. */
   get hasSwarm(): boolean {
     return this.manifest.size > 0 || this.manifest.parts.length === 0;
+  }
+
+  /** The server has found the origin's bandwidth saturated. */
+  get isOriginFull(): boolean {
+    return this.#parts.estimator.headroom.isOriginFull === true;
+  }
+
+  /** The player has loaded a segment without hashes. Its position still decides which peers the tracker lists. */
+  playedUnlisted(path: string, bytes: number): void {
+    const playing = this.#track.loaded(path, bytes, this.#parts.environment.now());
+    if (playing) this.input({ type: "playing", content: this.manifest.content, playing });
   }
 
   start(): void {
@@ -234,6 +249,8 @@ export class OpenManifest {
       }
       case "company":
         return this.onCompany?.(event.hasCompany);
+      case "availability":
+        return this.onAvailability?.(event.segments);
       case "corrupt-piece":
         return ledger.account.add("wastedBytes", this.manifest.geometry.locate(event.piece).length);
       case "stale-resource": {

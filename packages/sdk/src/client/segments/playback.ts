@@ -21,6 +21,10 @@ export interface Playback {
   readonly topBitrate?: number | undefined;
   /** In a live stream: how long the playlist keeps a segment, ms. The page drops it, and leaves its swarms, after that. Default: 30 s. */
   readonly windowMs?: number | undefined;
+  /** In a live stream: how far playback is behind the newest segment, ms. A viewer who has rewound is served as for VOD. */
+  readonly latencyMs?: number | undefined;
+  /** Nobody has started playback yet. With `seedWatched`, such segments do not make a title a watched one. */
+  readonly isPreload?: boolean | undefined;
   /** The URL of the HLS playlist or DASH MPD that the player was given. Rivulet finds the stream's manifest by it. */
   readonly playlist?: string | undefined;
   /** Whether that is a live stream, if the player knows. */

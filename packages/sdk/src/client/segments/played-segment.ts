@@ -2,7 +2,7 @@ import { MAX_WANTED_SEGMENTS, type NamedSegment } from "../../content/segment-qu
 import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 import { keyOf, parseUrl } from "../../platform/urls.ts";
 import type { ByteRange } from "../responses/response.ts";
-import { segmentUrl } from "./byte-ranges.ts";
+import { rangeAt, segmentUrl } from "./byte-ranges.ts";
 import type { Playback } from "./playback.ts";
 
 /** A segment as a player requests it. */
@@ -38,6 +38,15 @@ export function idOfSegment(name: string, { sequence }: SegmentAddress): string 
 
 export function asNamed({ url, range, sequence }: PlayedSegment): NamedSegment {
   return { url, range: range && { offset: range.start, sizeBytes: range.end - range.start }, sequence };
+}
+
+/** The next segments of its track, as the player will request them. */
+export function following(segment: PlayedSegment): PlayedSegment[] {
+  return segment.next.map(({ url, range, sequence }) => ({
+    ...segment,
+    ...{ url, sequence, next: [] },
+    range: range && rangeAt(range.offset, range.sizeBytes),
+  }));
 }
 
 /** That of one of `Playback.segments`. */

@@ -1,7 +1,7 @@
-import { scramble } from "../../base/rendezvous.ts";
 import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import { TrackNames } from "../../content/track-names.ts";
+import { nameHash } from "../../protocol/knowledge.ts";
 import type { Playing } from "../../protocol/signaling/announce.ts";
 import type { Segment } from "./segment-predictor.ts";
 
@@ -34,22 +34,31 @@ export class PlayedTrack {
 
   /** Undefined for a segment of another track, such as audio, and while its track has no name. */
   requested(segment: Segment, now: number): Playing | undefined {
+    const { resource, start, end, partMs } = segment;
+    const { path, sizeBytes } = this.#geometry.resource(resource);
+    const isRange = end - start < sizeBytes && !this.#geometry.live;
+    const place = isRange ? { name: path, position: start } : this.#placeOf(path, partMs !== undefined);
+    return this.#advance(place, end - start, now);
+  }
+
+  /** The same for a segment that the player has loaded without hashes. */
+  loaded(path: string, bytes: number, now: number): Playing | undefined {
+    return this.#advance(this.#placeOf(path, false), bytes, now);
+  }
+
+  #advance(place: TrackPlace | undefined, bytes: number, now: number): Playing | undefined {
     const request = ++this.#requests;
-    const place = this.#placeOf(segment);
     if (!place) return undefined;
     const { name } = place;
-    const bytes = segment.end - segment.start;
     const main = this.#main;
     const isRecent = main && (request < main.request + RECENT_REQUESTS || now < main.at + RECENT_MS);
     if (isRecent && main.name !== name && bytes <= main.bytes) return undefined;
     this.#main = { name, bytes, request, at: now };
-    return this.#geometry.isBroadcast ? { track: hashOf(name) } : playingOf(place);
+    return this.#geometry.isBroadcast ? { track: nameHash(name) } : playingOf(place);
   }
 
-  #placeOf({ resource, start, end, partMs }: Segment): TrackPlace | undefined {
-    const { path, sizeBytes } = this.#geometry.resource(resource);
-    if (end - start < sizeBytes && !this.#geometry.live) return { name: path, position: start };
-    const [url, isPart] = [ROOT + path, partMs !== undefined];
+  #placeOf(path: string, isPart: boolean): TrackPlace | undefined {
+    const url = ROOT + path;
     const name = this.#tracks.played(url, { isPart });
     return name === undefined ? undefined : { name, position: positionIn(name, url, isPart) };
   }
@@ -72,11 +81,5 @@ function positionIn(name: string, url: string, isPart: boolean): number {
 }
 
 function playingOf({ name, position }: TrackPlace): Playing {
-  return { track: hashOf(name), ...(Number.isSafeInteger(position) && { segment: position }) };
-}
-
-function hashOf(name: string): number {
-  let hash = 0;
-  for (let at = 0; at < name.length; at++) hash = scramble(hash + name.charCodeAt(at));
-  return hash;
+  return { track: nameHash(name), ...(Number.isSafeInteger(position) && { segment: position }) };
 }

@@ -38,6 +38,7 @@ export function onContentAdded(
     dialRamp: origin ? undefined : new DialRamp(),
     meetingSwarms: idOnly?.meetingSwarms ?? [],
     hasCompany: idOnly?.hasCompany ?? false,
+    segments: { names: new Map(), queries: new Map() },
     playing: undefined,
     viewing: undefined,
     members: idOnly?.members,

@@ -8,6 +8,7 @@ import { onBye, onHello, onViolation } from "./connections.ts";
 import { onChoke, onChunk, onReject, onUnchoke } from "./downloads.ts";
 import { onPeers, onRoster } from "./gossip.ts";
 import { onClose } from "./opening.ts";
+import { onQueryFrame } from "./queries.ts";
 import { onExpecting } from "./segments.ts";
 import { onFileList, onOpenedById, onProofs } from "./sharing.ts";
 import { onIntroduce } from "./signaling.ts";
@@ -56,6 +57,9 @@ function handle(state: EngineState, peer: Peer, frame: Frame, wireBytes?: number
       return onProofs(state, peer, frame);
     case "files":
       return onFileList(state, peer, frame);
+    case "query":
+    case "hits":
+      return onQueryFrame(peer, frame);
     case "have":
       return (isAboutFiles ? onFileList : onHave)(state, peer, frame);
     case "interested":

@@ -5,6 +5,7 @@ import { second } from "../../base/time.ts";
 import { contentProof, type ProofScope, type SyncHasher } from "../../protocol/knowledge.ts";
 import { OwnFileList } from "./own-file-list.ts";
 import { PeerFileList } from "./peer-file-list.ts";
+import { SegmentQueries } from "./segment-queries.ts";
 
 /**
  * What a connection needs to share files between different manifests: which contents the peer has proved to know, and
@@ -13,6 +14,7 @@ import { PeerFileList } from "./peer-file-list.ts";
 export class Bridge {
   readonly ours: OwnFileList;
   readonly theirs: PeerFileList;
+  readonly queries = new SegmentQueries();
   /** The file lists are in use, since both sides have had a content that the other lacks. */
   isOpen = false;
   /** Our proofs have changed, or our list needs a restart, and the peer was not told yet. */

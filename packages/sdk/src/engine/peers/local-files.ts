@@ -62,6 +62,13 @@ export class LocalFiles {
     return [...resources].sort((a, b) => geometry.resource(b).sizeBytes - geometry.resource(a).sizeBytes);
   }
 
+  offersAll(resource: number): boolean {
+    if (!this.geometry.hasResource(resource)) return false;
+    const { first, count } = this.geometry.piecesOf(resource);
+    for (let piece = first; piece < first + count; piece++) if (!this.offers(piece)) return false;
+    return true;
+  }
+
   offersAny(resource: number): boolean {
     const { first, count } = this.geometry.piecesOf(resource);
     for (let piece = first; piece < first + count; piece++) if (this.offers(piece)) return true;

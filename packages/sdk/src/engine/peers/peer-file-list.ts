@@ -40,6 +40,8 @@ export class PeerFileList {
   /** The contents of which the list has a file. */
   readonly #matched = new Set<number>();
   #entries: Entry[] = [];
+  /** Those of the entries. A plain array of numbers is quick to search. */
+  #locators: number[] = [];
   readonly #byProof = new Map<string, Entry>();
   /** The list's pieces in the peer's `have` frames, as bitmasks by `groupOf`. */
   readonly #groups = new Map<number, number>();
@@ -96,6 +98,7 @@ export class PeerFileList {
   restart(): number[] {
     const handles = [...this.#matched];
     this.#entries = [];
+    this.#locators = [];
     this.#matched.clear();
     this.#byProof.clear();
     this.#groups.clear();
@@ -140,6 +143,15 @@ export class PeerFileList {
     return ((this.#groups.get(groupOf(piece)) ?? 0) & bitOf(piece)) !== 0;
   }
 
+  /** Whether the peer seems to have a whole file. Without the proof, that is only a hint. */
+  hasAll({ locator, pieces }: { readonly locator: number; readonly pieces: number }): boolean {
+    const entry = this.#entries[this.#locators.lastIndexOf(locator)];
+    if (!entry) return false;
+    for (let at = 0; at < pieces; at++)
+      if (!entry.whole && !this.#has(listPiece(entry.index, at))) return false;
+    return true;
+  }
+
   /** Our resources that the peer wants. */
   wanted(): Match[] {
     return this.#interest?.runs.flatMap((run) => this.#locate(run)) ?? [];
@@ -157,6 +169,7 @@ export class PeerFileList {
       if (this.#entries.length >= MAX_LISTED_FILES) throw violation("too many files");
       this.#byProof.set(entry.proof, entry);
       this.#entries.push(entry);
+      this.#locators.push(entry.locator);
     }
     return [...this.#contents].flatMap(([handle, ours]) => this.#match(entries, handle, ours));
   }

@@ -37,6 +37,10 @@ export class Pieces {
     return this.#lookups.length === 0 || !this.#lookups.some((run) => inRun(run, piece));
   }
 
+  get isLookingUp(): boolean {
+    return this.#lookups.length > 0;
+  }
+
   beginLookup(run: PieceRun): void {
     this.#lookups = [...this.#lookups, run];
   }

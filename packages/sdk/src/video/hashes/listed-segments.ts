@@ -5,7 +5,7 @@ import { minute, second } from "../../base/time.ts";
 import type { PlainGet } from "../../client/http.ts";
 import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
-import { rangeAt, withByteRanges } from "../../client/segments/byte-ranges.ts";
+import { parseSegmentUrl, rangeAt, segmentUrl, withByteRanges } from "../../client/segments/byte-ranges.ts";
 import { keyOfSegment } from "../../client/segments/played-segment.ts";
 import type { Delivered } from "../../client/stats/manifest-statistics.ts";
 import type { FileHashes } from "../../content/manifest.ts";
@@ -15,6 +15,7 @@ import { unsigned } from "../../content/signed-urls.ts";
 import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { ListedPredictor } from "./listed-predictor.ts";
+import { segmentName } from "./peer-search.ts";
 import type { StreamParts } from "./stream-parts.ts";
 
 /** The origin may have replaced a segment by then. */
@@ -39,6 +40,13 @@ interface Load {
   readonly onLoaded: (isWhole: boolean) => void;
 }
 
+interface ListedTitle {
+  readonly playlist: string;
+  readonly isLive: boolean;
+  /** See `StreamNames`. `keep` needs none. */
+  readonly canonical?: (url: string) => string;
+}
+
 interface ListedEvents {
   /** `folder`: as it was given to `respond`, if it was. */
   onDelivered(folder: string, from: Delivered["source"]["from"], bytes: number): unknown;
@@ -55,6 +63,7 @@ export class ListedSegments {
   readonly #parts: StreamParts;
   readonly #manifest: ManifestIndex;
   readonly #predictor: ListedPredictor;
+  readonly #canonical: (url: string) => string;
   readonly #maxAgeMs: number;
   /** By `keyOfSegment`. */
   readonly #listed = new Map<string, Listing>();
@@ -62,11 +71,13 @@ export class ListedSegments {
   readonly #resources = new Map<string, number>();
   /** By resource. */
   readonly #loads = new Map<number, Load & { readonly url: string; leftBytes: number; isWhole: boolean }>();
+  /** For the engine's next input `segments-named`. */
+  readonly #names: [name: number, resource: number][] = [];
   #end = 0;
   #isClosed = false;
 
   constructor(
-    { playlist, isLive }: { readonly playlist: string; readonly isLive: boolean },
+    { playlist, isLive, canonical = String }: ListedTitle,
     parts: StreamParts,
     events: ListedEvents,
   ) {
@@ -82,6 +93,7 @@ export class ListedSegments {
       return ranged(input, init);
     };
     this.#parts = parts;
+    this.#canonical = canonical;
     this.#maxAgeMs = isLive ? MAX_LIVE_AGE_MS : MAX_AGE_MS;
     this.#manifest = manifest;
     this.#predictor = new ListedPredictor(geometry);
@@ -162,7 +174,10 @@ export class ListedSegments {
   ): Promise<void> {
     const open = await this.open;
     if (this.#isClosed) return;
-    const added = segments.map(({ key, file, cachedUrl }) => ({ resource: this.#add(key, file), cachedUrl }));
+    const added = segments.map(({ key, file, cachedUrl }) => ({
+      resource: this.#add(key, file, key),
+      cachedUrl,
+    }));
     this.#grew(open);
     for (const { resource, cachedUrl } of added)
       if (cachedUrl || save) open.engine.keepSegment(resource, cachedUrl);
@@ -177,29 +192,38 @@ export class ListedSegments {
     );
   }
 
-  #add(path: string, file: FileHashes): number {
+  /** `canonical`: that form of `path`. */
+  #add(path: string, file: FileHashes, canonical = this.#keyOf(path)): number {
     const key = idOf(file);
-    const known = this.#resources.get(key);
-    if (known !== undefined && this.#manifest.geometry.hasResource(known)) return known;
-    const resource = this.#manifest.add({ ...file, path: this.#nameOf(path) });
+    const known = this.#resources.get(key) ?? -1;
+    const resource = this.#manifest.geometry.hasResource(known)
+      ? known
+      : this.#manifest.add({ ...file, path: shownPath(path) });
     this.#resources.set(key, resource);
+    this.#names.push([segmentName(canonical), resource]);
     return resource;
   }
 
-  /** Stats and events show it, so it has no signature. */
-  #nameOf(url: string): string {
-    return unsigned(withoutPlayerParameters(url));
+  #keyOf(path: string): string {
+    const { url, range } = parseSegmentUrl(path);
+    return segmentUrl(this.#canonical(url), range);
   }
 
-  /** Tells the engine of the resources that were added, if any. */
+  /** Tells the engine of the resources that were added or named. */
   #grew(open: OpenManifest): void {
     const { content, geometry } = this.#manifest;
+    open.input({ type: "segments-named", content, names: this.#names.splice(0) });
     if (geometry.indices.end === this.#end) return;
     this.#end = geometry.indices.end;
     open.input({ type: "content-grew", content });
     for (const [key, resource] of this.#resources)
       if (!geometry.hasResource(resource)) this.#resources.delete(key);
   }
+}
+
+/** Stats and events show it, so it has no signature. */
+export function shownPath(url: string): string {
+  return unsigned(withoutPlayerParameters(url));
 }
 
 function idOf({ root, sizeBytes }: FileHashes): string {

@@ -1,4 +1,7 @@
+import { lastOf } from "../../base/compat.ts";
+import { dropOldest } from "../../base/drop-oldest.ts";
 import { minute, second } from "../../base/time.ts";
+import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
@@ -6,7 +9,13 @@ import { asRange, rangeAt, rangeOf, segmentUrl } from "../../client/segments/byt
 import { fileOf, hashFile } from "../../client/segments/file-hashes.ts";
 import { handOver } from "../../client/segments/hand-over.ts";
 import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
-import { asNamed, keyOfSegment, type PlayedSegment } from "../../client/segments/played-segment.ts";
+import {
+  asNamed,
+  following,
+  keyOfSegment,
+  type PlayedSegment,
+  type SegmentAddress,
+} from "../../client/segments/played-segment.ts";
 import { storableHeaders } from "../../client/segments/stored/index-entry.ts";
 import type { LastingIndex, Reuse } from "../../client/segments/stored/title-index.ts";
 import { StreamNames } from "../../client/segments/stream-names.ts";
@@ -18,10 +27,11 @@ import { marked } from "../../platform/origin/mark.ts";
 import { sleep } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import { HashCheck } from "./hash-check.ts";
-import { ListedSegments } from "./listed-segments.ts";
+import { ListedSegments, shownPath } from "./listed-segments.ts";
 import { LoadedReport } from "./loaded-report.ts";
 import { Meeting } from "./meeting.ts";
 import { asChecked, type OwnSegment } from "./own-segments.ts";
+import { AHEAD_SEGMENTS, MIN_AHEAD, PeerSearch, segmentName } from "./peer-search.ts";
 import { Playhead } from "./playhead.ts";
 import { SegmentLists } from "./segment-lists.ts";
 import { StoredTitle } from "./stored-title.ts";
@@ -29,14 +39,15 @@ import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
 import { notePlayed } from "./stream-parts.ts";
 import type { HashesWait, PlaybackGet } from "./wait.ts";
 
-/** With fewer listed segments ahead of the player, the next ones are requested. */
-const MIN_AHEAD = 2;
 /** How long a segment waits for the one before it to be handed over. */
 const HAND_OVER_MS = second / 4;
 /** And for a peer that is being dialled. */
 const CONNECT_MS = second;
 /** Segments from before the engine ran come in a burst, and are reported to the service together. */
 const BATCH_MS = second / 2;
+/** Further behind the live edge, the service sends the CDN a request for each segment, as it does for VOD. */
+const EDGE_MS = 30 * second;
+const MAX_GROUPS = 16;
 /** The service forgets what viewers have after twice this time without a request. */
 const REPEAT_REPORT_MS = 5 * minute;
 
@@ -49,8 +60,8 @@ export interface ServedStream {
 }
 
 /**
- * A title whose hashes come from the manifest service. The page names the segments that its player requests, while another
- * viewer is there. It uses the hashes only once they have described a segment that it got from the origin itself.
+ * A title whose hashes come from the manifest service. The page requests those of the segments that a peer has, and at the live edge
+ * of all, while another viewer is there. It uses them only once they have described a segment that it got from the origin itself.
  */
 export class ServiceStream implements StreamHashes {
   readonly #stream: ServedStream;
@@ -59,14 +70,15 @@ export class ServiceStream implements StreamHashes {
   readonly #segments: ListedSegments;
   readonly #meeting: Meeting;
   readonly #lists: SegmentLists;
+  readonly #search: PeerSearch;
   readonly #playhead: Playhead;
   readonly #report = new LoadedReport();
   readonly #check: HashCheck;
   readonly #stored: StoredTitle;
   /** The groups that have had only segments too small for peers, as audio parts are. */
   readonly #isSmall = new Map<string, boolean>();
-  /** The last segment that the service had no hashes for. */
-  #declined = "";
+  /** By group, the last segment that no peer had, or that the service had no hashes for. */
+  readonly #declined = new Map<string, string>();
   #requestedAt = Number.NEGATIVE_INFINITY;
   #batchTimer: ReturnType<typeof setTimeout> | undefined;
   #hasDiffered = false;
@@ -80,10 +92,20 @@ export class ServiceStream implements StreamHashes {
     this.#check = new HashCheck(environment.now);
     this.#names = new StreamNames(playlist, service, options);
     this.#playhead = new Playhead(this.#names, environment.now);
-    this.#segments = new ListedSegments({ playlist, isLive }, parts, {
+    this.#segments = new ListedSegments({ playlist, isLive, canonical: this.#names.canonical }, parts, {
       onDelivered: (folder, from, bytes) =>
         this.#report.count(folder, from === "origin" ? "originBytes" : "peerBytes", bytes),
       onStale: (url) => this.#differs(url),
+    });
+    let opened: OpenManifest | undefined;
+    this.#search = new PeerSearch(
+      (query) =>
+        this.#withOpen((open) => open.input({ type: "track-query", content: open.manifest.content, query })),
+      () => opened?.isOriginFull === true,
+    );
+    this.#withOpen((open) => {
+      opened = open;
+      open.onAvailability = (segments) => this.#search.found(segments);
     });
     this.#stored = new StoredTitle({ ...parts, ...stream, names: this.#names, segments: this.#segments });
     this.#lists = new SegmentLists({
@@ -133,6 +155,8 @@ export class ServiceStream implements StreamHashes {
     this.#report.count(this.#names.placeOf(segment).folder, "originBytes", sizeBytes);
     const isSmall = sizeBytes <= SMALL_RESOURCE_BYTES;
     if (!isSmall || !this.#isSmall.has(segment.group)) this.#isSmall.set(segment.group, isSmall);
+    if (hasCompany && !isCounted && !this.#isAtEdge(playback))
+      this.#withOpen((open) => open.playedUnlisted(shownPath(keyOfSegment(segment)), sizeBytes));
     if (isSmall) return why === "too-early" ? "too-small" : why;
     let hashing: Promise<FileHashes> | undefined;
     const { hasher } = this.#parts.sources;
@@ -169,6 +193,23 @@ export class ServiceStream implements StreamHashes {
     return this.#isClosed || this.#check.isPaused;
   }
 
+  #withOpen(use: (open: OpenManifest) => void): void {
+    this.#segments.open.then(use, () => undefined);
+  }
+
+  /** There the hashes are pushed, or cost the CDN no request. */
+  #isAtEdge({ latencyMs = 0, dueInMs = 0 }: Partial<Playback> = {}): boolean {
+    return this.#stream.isLive && latencyMs - dueInMs <= EDGE_MS;
+  }
+
+  #nameOf({ url, range }: SegmentAddress): number {
+    return segmentName(segmentUrl(this.#names.canonical(url), range));
+  }
+
+  #decline(segment: PlayedSegment): void {
+    dropOldest(this.#declined.set(segment.group, keyOfSegment(segment)), MAX_GROUPS);
+  }
+
   #play(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
     const { segment, isRestart } = this.#playhead.play(url, range, playback);
     pageNotes().serviced = { url, playback };
@@ -193,10 +234,7 @@ export class ServiceStream implements StreamHashes {
   ): Promise<Response | undefined> {
     const { url } = wait.request;
     const { range } = segment;
-    this.#segments.open.then(
-      (open) => notePlayed(this.#parts, open),
-      () => undefined,
-    );
+    this.#withOpen((open) => notePlayed(this.#parts, open));
     if (reuse?.by === "http-cache") return undefined;
     const { file, isReused } = await this.#hashesOf(segment, wait, reuse);
     if (!file || this.#isIdle) return undefined;
@@ -210,6 +248,7 @@ export class ServiceStream implements StreamHashes {
         responseUrl: isWhole ? url : undefined,
         hasBytes: true,
       };
+      this.#search.loaded(segment.group, this.#nameOf(segment), file);
       if (!isReused) this.#stored.keep(segment, received).catch(() => undefined);
       this.#offerEarlier(segment);
     };
@@ -256,10 +295,13 @@ export class ServiceStream implements StreamHashes {
     const error = this.#lists.error(segment.pattern);
     if (error) return refused(error);
     if (!this.#meeting.hasCompany) return "alone";
-    return this.#declined === keyOfSegment(segment) ? "not-on-peers" : "too-early";
+    return this.#declined.get(segment.group) === keyOfSegment(segment) ? "not-on-peers" : "too-early";
   }
 
-  async #seed(own: OwnSegment, { url, bytes, isCounted, hashed, ageMs }: LoadedSegment): Promise<void> {
+  async #seed(
+    own: OwnSegment,
+    { url, bytes, isCounted, hashed, ageMs, playback }: LoadedSegment,
+  ): Promise<void> {
     const { segment, headers } = own;
     await this.#compare();
     const seeds = maySeed(this.#parts);
@@ -271,6 +313,9 @@ export class ServiceStream implements StreamHashes {
     pageNotes().opening = { playlist, title: this.#names.ownTitle, first: this.#report.first };
     if (seeds && !hashed) await this.#segments.seed(keyOfSegment(segment), file, bytes);
     if (this.#isClosed) return;
+    this.#search.loaded(segment.group, this.#nameOf(segment), file);
+    const isAtEdge = this.#isAtEdge(playback);
+    if (!isAtEdge && !isCounted) this.#requestAhead(segment);
     const isOnDisk = await this.#stored.keep(segment, {
       file,
       headers,
@@ -283,7 +328,8 @@ export class ServiceStream implements StreamHashes {
     this.#offer(segment, false);
     if (!this.#meeting.hasCompany || !this.#report.hasNews) return;
     if (isCounted) this.#batchTimer ??= setTimeout(() => this.#sendOffers(), BATCH_MS);
-    else void this.#request(segment, false);
+    else if (isAtEdge) void this.#request(segment, false);
+    else this.#sendOffers();
   }
 
   #offer(segment: PlayedSegment, isNamed: boolean): void {
@@ -310,19 +356,66 @@ export class ServiceStream implements StreamHashes {
     if (mayBeStored) wait.allowRevalidation();
     else await meeting.wait(wait);
     const mayComeFromPeers = meeting.hasCompany && !wait.request.isStoreOnly;
-    if ((mayBeStored || mayComeFromPeers) && !this.#isSmall.get(segment.group))
-      await this.#list(segment, wait);
+    if (!(mayBeStored || mayComeFromPeers) || this.#isSmall.get(segment.group)) return this.#listed(segment);
+    const isAtEdge = this.#isAtEdge(wait.request.playback);
+    const queried = mayComeFromPeers && !isAtEdge ? [segment, ...following(segment)] : [];
+    this.#search.requested(
+      segment.group,
+      queried.map((one) => this.#nameOf(one)),
+    );
+    await (isAtEdge ? this.#listAtEdge(segment, wait) : this.#listHeld(segment, wait, mayBeStored));
     return this.#listed(segment);
   }
 
-  /** Gets the hashes of a segment if it can wait for them, and those of the next ones. */
-  async #list(segment: PlayedSegment, wait: HashesWait): Promise<void> {
-    if (
-      !this.#check.passed.has(segment) &&
-      !(await this.#ownOf(segment, wait)) &&
-      !this.#check.passed.has(segment)
-    )
-      return;
+  /** Gets the hashes of what peers or the store have: of a segment if it can wait for them, and of the next ones. */
+  async #listHeld(segment: PlayedSegment, wait: HashesWait, mayBeStored: boolean): Promise<void> {
+    const name = this.#nameOf(segment);
+    if (mayBeStored || this.#listed(segment)) this.#search.loading(segment.group, name);
+    else await this.#search.wait(segment.group, name, wait);
+    const isWanted = () => !this.#listed(segment) && (mayBeStored || this.#search.of(name) === "held");
+    if (isWanted() && !(await this.#mayList(segment, wait))) return;
+    if (isWanted()) await wait.forList(this.#lists.loading(segment.pattern));
+    const isWaiting = isWanted() && wait.listMs > 0;
+    if (isWaiting) {
+      const next = this.#unlistedAhead(segment, mayBeStored).map(asNamed);
+      await wait.forList(this.#request({ ...segment, next }, true));
+    } else this.#requestAhead(segment, mayBeStored);
+    if (this.#listed(segment)) return;
+    if (isWaiting ? wait.listMs > 0 : this.#search.of(name) === "none") this.#decline(segment);
+    // A peer may request its hashes as soon as this page has it.
+    this.#offer(segment, false);
+    this.#sendOffers();
+  }
+
+  #unlistedAhead(segment: PlayedSegment, mayBeStored: boolean, most = AHEAD_SEGMENTS): PlayedSegment[] {
+    const isAvailable = (one: PlayedSegment) =>
+      this.#search.of(this.#nameOf(one)) === "held" || (mayBeStored && this.#stored.index.has(one));
+    // Live hashes expire sooner.
+    const ahead = following(segment).slice(0, this.isLive ? MIN_AHEAD : most);
+    return ahead.filter((one) => isAvailable(one) && !this.#find(one));
+  }
+
+  #requestAhead(segment: PlayedSegment, mayBeStored = false): void {
+    const mayList = this.#check.passed.has(segment) || this.#check.own.of(segment);
+    if (!mayList || this.#lists.loading(segment.pattern)) return;
+    if (this.#unlistedAhead(segment, mayBeStored, MIN_AHEAD).length === 0) return;
+    const next = this.#unlistedAhead(segment, mayBeStored).map(asNamed);
+    const listed = [segment, ...following(segment).slice(0, MIN_AHEAD - 1)].flatMap(
+      (one) => this.#find(one) ?? [],
+    );
+    void this.#request({ ...segment, next }, false, lastOf(listed));
+  }
+
+  /** The service's hashes need one of this viewer's own segments to be compared with. */
+  async #mayList(segment: PlayedSegment, wait: HashesWait): Promise<boolean> {
+    const mayList = () => this.#check.passed.has(segment) || this.#check.own.of(segment) !== undefined;
+    if (!mayList()) await wait.for(this.#check.own.added, HAND_OVER_MS);
+    return mayList();
+  }
+
+  /** Gets the hashes of a live segment if it can wait for them, and those of the next ones. */
+  async #listAtEdge(segment: PlayedSegment, wait: HashesWait): Promise<void> {
+    if (!(await this.#mayList(segment, wait))) return;
     if (!this.#listed(segment)) await wait.forList(this.#lists.loading(segment.pattern));
     // For all of the time: if a large audience sent requests for each late list, the next one would be later.
     if (!this.#listed(segment))
@@ -342,15 +435,9 @@ export class ServiceStream implements StreamHashes {
       await wait.for(this.#meeting.connected, CONNECT_MS);
       if (this.#meeting.isConnected && wait.listMs > 0) await wait.forList(this.#request(segment, true));
     }
-    if (wait.listMs > 0) this.#declined = keyOfSegment(segment);
+    if (wait.listMs > 0) this.#decline(segment);
     // The service has hashed it because another viewer is loading it. That one had no hashes, so it could not announce the request.
-    if (this.#stream.isLive && !this.#stream.service.mapped && this.#listed(segment))
-      await wait.for(sleep(HAND_OVER_MS));
-  }
-
-  async #ownOf(segment: PlayedSegment, wait: HashesWait): Promise<OwnSegment | undefined> {
-    if (!this.#check.own.of(segment)) await wait.for(this.#check.own.added, HAND_OVER_MS);
-    return this.#check.own.of(segment);
+    if (!this.#stream.service.mapped && this.#listed(segment)) await wait.for(sleep(HAND_OVER_MS));
   }
 
   #listed(segment: PlayedSegment): FileHashes | undefined {
@@ -363,8 +450,9 @@ export class ServiceStream implements StreamHashes {
     return this.#segments.find(this.#names.listedAs(segment, this.#stream.isLive), segment.sequence);
   }
 
-  #request(segment: PlayedSegment, waiting: boolean): Promise<void> | undefined {
-    return this.#lists.request(segment.pattern, async () => {
+  /** `after`: the listed segment before those that are wanted. */
+  #request(segment: PlayedSegment, waiting: boolean, after?: FileHashes): Promise<void> | undefined {
+    const queryOf = async () => {
       const own = this.#check.own.of(segment);
       const optional = this.#check.passed.has(segment);
       if (waiting) this.#offer(segment, true);
@@ -373,7 +461,8 @@ export class ServiceStream implements StreamHashes {
       const { pattern, group, isNamed } = segment;
       const follow = this.#stream.isLive && isNamed ? { track: pattern, group } : undefined;
       return this.#query({ waiting, follow, check, wanted });
-    });
+    };
+    return this.#lists.request(segment.pattern, queryOf, after);
   }
 
   async #query(fields: Partial<SegmentQuery>): Promise<SegmentQuery> {

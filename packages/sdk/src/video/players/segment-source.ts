@@ -21,7 +21,16 @@ export interface SegmentSource {
 /** Which stream a segment belongs to, and its place there. */
 export type PlayedStream = Pick<
   Playback,
-  "playlist" | "live" | "group" | "segments" | "durationMs" | "targetMs" | "windowMs" | "topBitrate"
+  | "playlist"
+  | "live"
+  | "group"
+  | "segments"
+  | "durationMs"
+  | "targetMs"
+  | "windowMs"
+  | "latencyMs"
+  | "isPreload"
+  | "topBitrate"
 >;
 
 /** @param source what the player was given. Only an HTTP URL names a stream: no `blob:`, `data:` or parsed playlist. */
@@ -33,7 +42,7 @@ export function playedStream(source: unknown, live: boolean | undefined): Played
 }
 
 /** The part of a media element that tells where playback is. */
-export interface PlayingMedia {
+export interface PlayingMedia extends Partial<Pick<HTMLMediaElement, "paused" | "autoplay" | "played">> {
   readonly currentTime: number;
   readonly playbackRate: number;
   readonly buffered: Pick<TimeRanges, "length" | "start" | "end">;
@@ -103,13 +112,13 @@ export function bufferTarget(
   { duration, goal, live, topBitrate }: Buffering,
 ): PlayedStream {
   // A live target is the buffer when the newest segment appeared. Taken later, it would fall as the requests lag, and let them lag more.
-  const limit = live
-    ? live.newestStart - media.currentTime + Math.min(live.age ?? 0, duration)
-    : MAX_VOD_GOAL;
+  const latency = live ? live.newestStart - media.currentTime : 0;
+  const limit = live ? latency + Math.min(live.age ?? 0, duration) : MAX_VOD_GOAL;
   return {
     durationMs: playingMs(media, duration),
     targetMs: playingMs(media, Math.min(goal, limit)),
-    ...(live && { windowMs: Math.max(MIN_WINDOW, live.window) * second }),
+    ...(live && { windowMs: Math.max(MIN_WINDOW, live.window) * second, latencyMs: latency * second }),
+    ...(media.paused && !media.autoplay && !media.played?.length && { isPreload: true }),
     ...(topBitrate && { topBitrate: (topBitrate * second) / playingMs(media, 1) }),
   };
 }

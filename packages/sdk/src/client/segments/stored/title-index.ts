@@ -154,6 +154,10 @@ export class TitleIndex {
     });
   }
 
+  has(segment: SegmentAddress): boolean {
+    return this.#entries.has(this.#keyOf(segment));
+  }
+
   /** The origin has replaced the title. */
   discard(): Promise<void> {
     return this.#serially(async () => this.#discard());

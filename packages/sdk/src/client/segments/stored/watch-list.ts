@@ -4,7 +4,7 @@ import type { PageStorage } from "../../page-storage.ts";
 /** A title that a page with `seedWatched` has stored: its playlist's unsigned URL, and its name in the segment index. */
 export type Watched = readonly [playlist: string, title: string];
 
-const MAX_TITLES = 8;
+export const MAX_WATCHED_TITLES = 8;
 
 /** The titles that later pages may seed, the latest last. */
 export function readWatchList(storage: PageStorage): Watched[] {
@@ -14,7 +14,7 @@ export function readWatchList(storage: PageStorage): Watched[] {
 
 export function addToWatchList(storage: PageStorage, added: Watched): void {
   const others = readWatchList(storage).filter(([, title]) => title !== added[1]);
-  storage.write("watched", JSON.stringify([...others, added].slice(-MAX_TITLES)));
+  storage.write("watched", JSON.stringify([...others, added].slice(-MAX_WATCHED_TITLES)));
 }
 
 export function removeFromWatchList(storage: PageStorage, playlist: string): void {
