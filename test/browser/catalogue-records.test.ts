@@ -1,11 +1,10 @@
 import { del, get, keys, set } from "idb-keyval";
-import { PLAYERS, SEGMENT } from "#sdk/platform/store/indexeddb-records.ts";
+import { PLAYERS } from "#sdk/platform/store/indexeddb-records.ts";
 import {
   deleteCatalogue,
   readCatalogues,
   readPieces,
   readRecords,
-  storedSegmentKeys,
   writeCatalogue,
   writeRecords,
 } from "#sdk/platform/store/listed-files.ts";
@@ -104,16 +103,6 @@ describe("catalogue records", () => {
       present(await again.present([1, 2].map(hashOf)), [1, 2]);
       await again.close();
       equal(await manifests(), manifest(1));
-    }));
-});
-
-describe("the keys of stored segments", () => {
-  it("leave out pieces and index records", () =>
-    alone(async () => {
-      const store = await openQuietly({ name: NAME });
-      for (const key of [hashOf(1), SEGMENT + hashOf(2)]) await store.put(key, piece(1, 10));
-      await store.close();
-      equal([...(await storedSegmentKeys())].join(), SEGMENT + hashOf(2));
     }));
 });
 

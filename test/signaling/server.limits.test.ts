@@ -12,6 +12,28 @@ const content = contentNo(1);
 const dial = dialNo(1);
 const [ann, bob] = [identity(1), identity(2)];
 
+test("a full server takes two requests for hashes from each of its viewers at once", async (t) => {
+  const viewers = 60;
+  const server = await runningServer(t, {
+    maxConnections: viewers,
+    trustProxy: ["loopback"],
+    origins: ["https://cdn.example"],
+  });
+  const { port } = new URL(server.url);
+  const sockets = Array.from({ length: 3 * viewers }, () => connect(Number(port), "127.0.0.1"));
+  t.after(() => sockets.map((socket) => socket.destroy()));
+  // None is idle before all are open.
+  await Promise.all(sockets.map((socket) => once(socket, "connect")));
+  const heads = sockets.map((socket) => {
+    socket.write("GET /manifest-key HTTP/1.1\r\nhost: a\r\n\r\n");
+    return new Promise((resolve) => socket.on("data", resolve).on("error", resolve).on("close", resolve));
+  });
+  assert.deepEqual(
+    new Set((await Promise.all(heads)).map((head) => `${head}`.slice(0, 12))),
+    new Set(["HTTP/1.1 200"]),
+  );
+});
+
 test("a page of an unknown origin is refused with 403, and a program that states none only by the WebTorrent tracker", async (t) => {
   const server = await runningServer(t, { allowOrigins: ["https://www.example"], webTorrent: true });
   const refused = { status: 403, body: { code: "origin-not-allowed" } };

@@ -1,4 +1,8 @@
-import { deviceLimits, type NavigatorLike } from "../../../packages/sdk/src/platform/conditions.ts";
+import {
+  browserConditions,
+  type ConditionPolicy,
+  type NavigatorLike,
+} from "../../../packages/sdk/src/platform/conditions.ts";
 
 export type Direction = "download" | "upload";
 
@@ -7,12 +11,12 @@ export interface Restriction {
   /** What is true of this browser, as a clause. */
   readonly cause: string;
   /** The option that lifts it when it is `"ignore"`. */
-  readonly option: keyof ReturnType<typeof deviceLimits>;
+  readonly option: Exclude<keyof ConditionPolicy, "battery">;
 }
 
 /** By the SDK's own rule. The battery is left out, since it restricts only hidden pages. */
 export function restrictionsOf(direction: Direction, navigator: NavigatorLike): Restriction[] {
-  const limits = deviceLimits({}, navigator);
+  const { because } = browserConditions({ battery: "ignore" }, navigator);
   const { metered, type } = navigator.connection ?? {};
   const all: Restriction[] = [
     { option: "globalPrivacyControl", cause: "the browser sends Global Privacy Control" },
@@ -25,8 +29,8 @@ export function restrictionsOf(direction: Direction, navigator: NavigatorLike): 
           : "a phone or tablet counts as metered unless it reports Wi-Fi or Ethernet",
     },
   ];
+  // Of these defaults, only the first forbids downloads too.
   return all.filter(
-    ({ option }) =>
-      limits[option] === "no-peers" || (limits[option] === "no-uploads" && direction === "upload"),
+    ({ option }) => because.includes(option) && (direction === "upload" || option === "globalPrivacyControl"),
   );
 }

@@ -146,6 +146,26 @@ for (const [what, options, why] of [
     );
   });
 
+fullTest("below a prefix, a title on the page's own origin with a query is seeded", async (t) => {
+  const stage = await openMappedStage(t, numberedSegments(ALL.map(() => 100_000)), { isSameOrigin: true });
+  const open = async (attributes: string) => {
+    const viewer = await stage.visit(attributes);
+    await viewer.page.evaluate("signature = '?v=2'");
+    return viewer;
+  };
+  const alice = await open('data-seed-watched="/clips/ /video/"');
+  await stage.play(alice, ALL);
+  await waitFor(async () => (await indexEntries(alice)).length === ALL.length);
+  await alice.page.evaluateOnNewDocument(TRACK_OFFERS);
+  await alice.page.reload();
+  await waitFor(() => offeredSwarms(alice));
+  const bob = await open("");
+  await stage.play(bob, [0], 0);
+  await stage.join(bob, 1);
+  await stage.playFromPeers(bob, ALL.slice(2));
+  assert.deepEqual(complaints(alice, bob), []);
+});
+
 fullTest("a tab with the option does not lead one without it", async (t) => {
   const { visit, play } = await openSite(t);
   const leader = await visit("data-seed-watched");

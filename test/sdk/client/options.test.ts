@@ -46,7 +46,7 @@ const BAD: Readonly<Record<keyof RivuletOptions, readonly unknown[]>> = {
   superPeers: ["127.0.0.1:1/x", {}, null, 5],
   gateways: ["https://gateway.example", {}, null, 5],
   searchable: ["on", 1, null],
-  seedWatched: ["on", 1, null],
+  seedWatched: ["on", 1, null, "/video/", ["video/"], ["/video/*"], ["/video/?v=2"], [""], [1]],
   fileSwarms: ["on", 1, null],
   token: [null, 5, {}, true, ["token"]],
   iceServers: badIce,

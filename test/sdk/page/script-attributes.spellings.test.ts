@@ -106,6 +106,15 @@ test("a missing value selects the default, unless that would lift a restriction"
   }
 });
 
+test("data-seed-watched takes URL prefixes", () => {
+  assertReads(
+    "seedWatched",
+    ["https://cdn.example/a/ /b/", " https://cdn.example/a/,\n/b/"],
+    ["https://cdn.example/a/", "/b/"],
+  );
+  assertReads("seedWatched", ["cdn.example/a/", "/a/ b/", "/a/*"], "refused");
+});
+
 test("a switch that is off does not load the engine", () => {
   for (const name of ["upload", "debug", "engineWorker", "fileSwarms", "searchable", "streamDiscovery"])
     for (const text of OFF)

@@ -14,6 +14,7 @@ import {
 import { storeLimits } from "../platform/store/limits.ts";
 import { type CheckedOptions, DEFAULTS, type GivenOptions, type RivuletOptions } from "./options.ts";
 import { mayStore } from "./policy/may-store.ts";
+import { URL_PREFIX } from "./url-prefix.ts";
 
 /**
  * Checks options and fills in the defaults.
@@ -67,6 +68,10 @@ export const MIN_MEMORY_BYTES = 48 * MIB;
 
 const MIRRORS = 'an array of folder URLs without a query, such as ["https://cdn2.example/media/"]';
 
+function isPrefix(given: unknown): boolean {
+  return typeof given === "string" && URL_PREFIX.test(given);
+}
+
 type Rule = OptionRule<keyof RivuletOptions>;
 
 /** All options but the two URLs. In a function, so that bundles without `checkOptions` leave them out. */
@@ -106,7 +111,11 @@ const clientRules = (): readonly Rule[] => [
   flag("fileSwarms"),
   ["debug", (given) => typeof given === "string", 'namespaces such as "origin, response", or "*"'],
   flag("upload"),
-  flag("seedWatched"),
+  [
+    "seedWatched",
+    (given) => typeof given === "boolean" || (Array.isArray(given) && given.every(isPrefix)),
+    'true, or an array of URL prefixes without a query or a *, such as ["https://cdn.example/free/", "/video/"]',
+  ],
   integer("quotaBytes", 0),
   integer("memoryBytes", MIN_MEMORY_BYTES),
   ["maxSlowdown", (given) => Number.isFinite(given) && Number(given) >= 1, "a number of at least 1"],

@@ -1,5 +1,9 @@
 import { MIB } from "../base/bytes.ts";
-import { DEFAULT_DATA_POLICY, DEFAULT_PRIVACY_POLICY } from "../platform/conditions.ts";
+import {
+  DEFAULT_BATTERY_POLICY,
+  DEFAULT_DATA_POLICY,
+  DEFAULT_PRIVACY_POLICY,
+} from "../platform/conditions.ts";
 import { DEFAULT_MEMORY_BYTES, DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
 
 /** See docs/reference/options.md. */
@@ -102,10 +106,11 @@ export interface RivuletOptions {
   /** False: this page never uploads. */
   readonly upload?: boolean;
   /**
-   * Seed the last eight VOD titles that earlier pages have stored, also from pages without a player. It reveals them to the
+   * Seed up to eight VOD titles that the visitor has watched, also from pages without a player. It takes the URL prefixes of your
+   * public video, or `true` for titles that need no credentials: docs/video.md#seeding-watched-titles. It reveals them to the
    * signaling server, and each to peers that want it: docs/privacy.md#watched-titles.
    */
-  readonly seedWatched?: boolean;
+  readonly seedWatched?: boolean | readonly string[];
   /** The maximum number of peer connections. The overlay opens up to 12 more. */
   readonly maxConnections?: number;
   /** How many peers the page uploads to concurrently. With fewer than `maxConnections`, viewers who do not upload save less. */
@@ -181,7 +186,7 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   globalPrivacyControl: DEFAULT_PRIVACY_POLICY,
   saveData: DEFAULT_DATA_POLICY,
   metered: DEFAULT_DATA_POLICY,
-  battery: "no-uploads-hidden",
+  battery: DEFAULT_BATTERY_POLICY,
   debug: "",
 };
 

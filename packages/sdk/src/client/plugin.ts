@@ -19,6 +19,7 @@ import type { Wishes } from "./next-page/wishes.ts";
 import type { SearchOptions } from "./options.ts";
 import type { Policy, Sharing } from "./policy/sharing.ts";
 import type { LoadedSegment, Playback } from "./segments/playback.ts";
+import type { PlayedSegment } from "./segments/played-segment.ts";
 import type { SessionContext, SessionParts } from "./session-parts.ts";
 import type { Cause } from "./stats/cause.ts";
 import type { OriginLedger, Verdict } from "./stats/ledger.ts";
@@ -77,6 +78,8 @@ export interface SegmentServer {
   isDiscovered(url: string, playback: Playback): boolean;
 }
 
+export type StoredSegment = Pick<PlayedSegment, "range" | "isPreload"> & { readonly sizeBytes: number };
+
 export interface Hooks extends DiscoveryHooks, ContentHooks, Partial<Provided> {
   /** Discovery waits for it, and the start fails with it. */
   beforeConnect?(parts: Pick<SessionParts, "policy">): Promise<unknown>;
@@ -92,7 +95,7 @@ export interface Hooks extends DiscoveryHooks, ContentHooks, Partial<Provided> {
   /** A player has requested a segment of this content. */
   onSegment?(content: ContentId): void;
   /** A VOD segment is on disk and in the segment index. */
-  onStored?(playlist: string, url: string): void;
+  onStored?(playlist: string, url: string, segment: StoredSegment): void;
   /** See `Rivulet.stopSeeding`. The playlist is in `stoppedTitles` already. */
   onStopSeeding?(playlist: string): void;
   /** A content has joined its first meeting swarms. */

@@ -41,6 +41,7 @@ export {
   MAX_WANTED_SEGMENTS,
   type NamedSegment,
   PAUSED_HEADER,
+  PUBLIC_HEADER,
   placeOf,
   type SegmentPlace,
   type SegmentQuery,

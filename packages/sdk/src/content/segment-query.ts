@@ -5,6 +5,7 @@
  *     "follow"?: { "track": "https://cdn.example/video/s*.m4s", "group": "video" },
  *     "check"?: { "url": …, "range"?: …, "root": <base64url>, "optional"?: true },
  *     "first"?: [ { "url": …, "range"?: …, "root": <base64url> }, … ],
+ *     "public"?: { "url": …, "range"?: … },
  *     "wanted": [ { "url": "https://cdn.example/video/7.m4s", "range"?: { "offset": 4096, "sizeBytes": 150000 }, "sequence"?: 7 }, … ],
  *     "loaded": [ { "folder": "https://cdn.example/video/", "files": ["6.m4s"], "originBytes": 150000, "peerBytes": 0 }, … ] }
  */
@@ -22,6 +23,8 @@ export interface SegmentQuery {
   readonly check?: CheckedSegment | undefined;
   /** The first segments that the viewer got. They show the service whether viewers' URLs differ. */
   readonly first?: readonly CheckedSegment[] | undefined;
+  /** Asks only whether playlists that need no login lead to this VOD segment. `PUBLIC_HEADER` says. */
+  readonly public?: NamedSegment | undefined;
   /** In playback order. */
   readonly wanted: readonly NamedSegment[];
   /** What the viewer has loaded since its last request. */
@@ -78,6 +81,8 @@ export interface LoadedFolder {
 
 /** How many segments a player's integration names in `Playback.segments`. */
 export const NAMED_SEGMENTS = 6;
+/** 1 or 0. It is missing where the service could not find out. */
+export const PUBLIC_HEADER = "rivulet-public";
 /** Of the response to a query with `follow`. It is not in the list, which many viewers share. */
 export const TICKET_HEADER = "rivulet-ticket";
 /** Of a response without hashes, to a viewer whose URLs differ from those of others: the flags that would fix that. */

@@ -27,22 +27,7 @@ const STRICTEST_FIRST = ["no-peers", "no-uploads"] as const;
 
 export const DEFAULT_PRIVACY_POLICY = "no-peers";
 export const DEFAULT_DATA_POLICY = "no-uploads";
-
-/** For each condition but the battery: its policy while it holds, and otherwise nothing. */
-export function deviceLimits(
-  {
-    globalPrivacyControl = DEFAULT_PRIVACY_POLICY,
-    saveData = DEFAULT_DATA_POLICY,
-    metered = DEFAULT_DATA_POLICY,
-  }: Partial<ConditionPolicy>,
-  navigator: NavigatorLike = {},
-): Record<Exclude<keyof ConditionPolicy, "battery">, unknown> {
-  return {
-    globalPrivacyControl: navigator.globalPrivacyControl === true && globalPrivacyControl,
-    saveData: navigator.connection?.saveData && saveData,
-    metered: isMetered(navigator) && metered,
-  };
-}
+export const DEFAULT_BATTERY_POLICY = "no-uploads-hidden";
 
 export function strictest(limits: object): SharingLimit {
   return STRICTEST_FIRST.find((one) => Object.values(limits).includes(one)) ?? "none";
@@ -53,16 +38,24 @@ export function strictest(limits: object): SharingLimit {
  * phone's connection, what is not reported forbids nothing: a hidden page alone is no reason to stop uploads.
  */
 export function browserConditions(
-  policy: ConditionPolicy,
+  {
+    globalPrivacyControl = DEFAULT_PRIVACY_POLICY,
+    saveData = DEFAULT_DATA_POLICY,
+    metered = DEFAULT_DATA_POLICY,
+    battery: batteryPolicy = DEFAULT_BATTERY_POLICY,
+  }: Partial<ConditionPolicy>,
   navigator = globalThis.navigator as NavigatorLike | undefined,
   document: DocumentLike | undefined = globalThis.document,
 ): Conditions {
   const connection = navigator?.connection;
   let battery: BatteryLike | undefined;
+  /** Each condition's policy while it holds. */
   const limits = (): Record<keyof ConditionPolicy, unknown> => {
-    const onBattery = battery?.charging === false && policy.battery;
+    const onBattery = battery?.charging === false && batteryPolicy;
     return {
-      ...deviceLimits(policy, navigator),
+      globalPrivacyControl: navigator?.globalPrivacyControl === true && globalPrivacyControl,
+      saveData: connection?.saveData && saveData,
+      metered: isMetered(navigator ?? {}) && metered,
       battery: onBattery === "no-uploads-hidden" ? document?.hidden && "no-uploads" : onBattery,
     };
   };

@@ -67,7 +67,7 @@ export class SignalingListener {
     const socketsPerClient = hasLists ? 3 : 1;
     const guard = new SocketGuard({
       // A full server still has to take those requests.
-      maxConnections: Math.ceil(options.maxConnections * (hasLists ? 1.25 : 1)),
+      maxConnections: options.maxConnections * socketsPerClient,
       // Behind a proxy all sockets have the proxy's address.
       maxConnectionsPerAddress:
         options.trustProxy.length === 0 ? options.maxConnectionsPerAddress * socketsPerClient : undefined,

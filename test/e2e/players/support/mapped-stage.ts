@@ -9,6 +9,7 @@ import { withhold } from "#test/support/withhold.ts";
 import type { Viewer } from "../../../support/pages/stage.ts";
 import { waitForStats } from "../../../support/pages/visit.ts";
 import { runningServer } from "../../../support/signaling/running-server.ts";
+import { vod } from "../../../support/signaling/title-stage.ts";
 import { startTestOrigin } from "../../../support/test-origin.ts";
 import { openCdnStage } from "./cdn-stage.ts";
 
@@ -33,6 +34,7 @@ export async function openMappedStage(
   const publish = (next: readonly Uint8Array[]) => {
     segments = next;
     for (const [at, bytes] of next.entries()) writeFileSync(join(folder, `${at}.ts`), bytes);
+    writeFileSync(join(folder, "index.m3u8"), vod(next.length));
   };
   publish(first);
   const mounts = { "/video/": folder };

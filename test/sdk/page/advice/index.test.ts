@@ -9,13 +9,15 @@ import { asProblem } from "#sdk/protocol/advice/problems.ts";
 import { filePreloaded } from "#sdk/protocol/advice/request-advice.ts";
 import { serviceRefused, urlsDiffer } from "#sdk/protocol/advice/server-advice.ts";
 
+const RUNNING = { ...statsOf({}), peer: "1".repeat(32) };
+
 test("a file that was requested too early is explained in the panel, and on the console once there was a peer", async (t) => {
   const advice = filePreloaded("game.data");
   const warn = t.mock.method(console, "warn", () => undefined);
   const page = { options: {}, tabPage: { adviceOnFiles: () => advice } };
   for (const looksWithPeers of [0, 1]) {
     const found = await advise({
-      rivulet: { stats: statsOf({}) },
+      rivulet: { stats: RUNNING },
       page,
       problems: [],
       looksWithPeers,
@@ -31,7 +33,7 @@ test("a fix that the manifest service's error has given is not repeated, and its
   pageNotes().segment = { url: "https://cdn.example/1.ts", playback: { dueInMs: 0 } };
   const adviseAfter = (message: string) =>
     advise({
-      rivulet: { stats: statsOf({}) },
+      rivulet: { stats: RUNNING },
       page: { options: {} },
       problems: [asProblem("segments-unlisted", serviceRefused(502, message))],
       looksWithPeers: 2,
@@ -41,4 +43,10 @@ test("a fix that the manifest service's error has given is not repeated, and its
   assert.deepEqual([warn.mock.callCount(), pageNotes().cause], [0, "urls-differ"]);
   await adviseAfter("The segment is not in the folder.");
   assert.equal(warn.mock.callCount(), 1);
+});
+
+test("a tab whose engine starts again after a freeze gives no advice", async (t) => {
+  const service = t.mock.method(Probes.prototype, "service", async () => serviceRefused(400, "No viewer."));
+  const woken = { rivulet: { stats: statsOf({}) }, page: { options: {} }, problems: [], looksWithPeers: 2 };
+  assert.deepEqual([await advise(woken as never), service.mock.callCount()], [[], 0]);
 });

@@ -4,8 +4,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { MIB } from "#sdk/base/bytes.ts";
 import type { Environment } from "#sdk/client/environment.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
+import { hashUrl } from "#sdk/client/segments/stored/index-entry.ts";
 import type { Announcement } from "#sdk/engine/io.ts";
+import { sha256 } from "#sdk/platform/crypto.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
+import type { IndexedSegment } from "#sdk/platform/store/segment-index.ts";
 import { RECHECK_MS } from "#signaling/services/manifests/digests/access.ts";
 import { memorySegmentIndex } from "#test/support/client/memory-segment-index.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
@@ -58,7 +61,7 @@ async function afterOneViewing(t: TestContext) {
   await first.rivulet.destroy();
   const back = open();
   await waitFor(() => back.swarms.size > 0);
-  return { ...site, segments, back, open, storage: browser.storage };
+  return { ...site, segments, back, open, storage: browser.storage, index: browser.segmentIndex };
 }
 
 test("a page without a player seeds a watched title, and the service hashes it for the newcomer", async (t) => {
@@ -73,6 +76,31 @@ test("a page without a player seeds a watched title, and the service hashes it f
   await bob.play(FILM, segments.slice(2));
   assert.ok(bob.rivulet.stats.peerBytes >= 5 * SEGMENT_BYTES, `${bob.rivulet.stats.peerBytes}`);
 });
+
+fullTest(
+  "a track that is longer than one content is offered from its first segment to its last",
+  async (t) => {
+    const { segments, back, open, viewer, origin, index } = await afterOneViewing(t);
+    await back.rivulet.destroy();
+    // Between the title's two halves come the entries of two hours.
+    const [sample] = index.segments.values();
+    for (let n = 8; n < 3600; n++) {
+      const key = `${origin.url}/film/seg-${n}.ts`;
+      const urlHash = await hashUrl({ url: key, range: undefined }, sha256);
+      const file = { ...sample?.file, root: await sha256(Buffer.from(key)) };
+      await index.put({ ...sample, key, urlHash, file, loadedAt: Date.now() - 1 } as IndexedSegment);
+    }
+    for (const [key, entry] of index.segments)
+      if (/seg-[4-7]\./.test(key)) await index.put({ ...entry, loadedAt: Date.now() });
+    const again = open();
+    await waitFor(() => again.swarms.size > 0);
+    const bob = viewer();
+    await bob.load(FILM, segments.slice(0, 2));
+    await waitFor(() => again.serviceRequests().length > 0 && bob.rivulet.stats.peers.length > 0);
+    await bob.play(FILM, segments.slice(2));
+    assert.ok(bob.rivulet.stats.peerBytes >= 5 * SEGMENT_BYTES, `${bob.rivulet.stats.peerBytes}`);
+  },
+);
 
 test("the offer ends while uploads are off, and for good with stopSeeding", async (t) => {
   const { back, origin, storage } = await afterOneViewing(t);

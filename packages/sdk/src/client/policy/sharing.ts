@@ -1,10 +1,10 @@
 import type { ContentId } from "../../base/ids.ts";
 import type { ConditionPolicy } from "../../platform/conditions.ts";
-import { MAX_CHUNK_BYTES } from "../../protocol/limits.ts";
 import type { VisitGroup } from "../../protocol/signaling/report.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Account } from "../stats/account.ts";
 import type { PageConditions } from "./page-conditions.ts";
+import { uploadLimits } from "./upload-limits.ts";
 import type { UploadSwitch } from "./upload-switch.ts";
 
 /** Whether a page currently exchanges data with peers, and what limits that. */
@@ -80,13 +80,13 @@ export function maySeed(parts: SharingParts): boolean {
 }
 
 function ownLimits({ conditions, options, upload, account }: SharingParts): SharingPolicy[] {
-  const because: SharingPolicy[] = [...conditions.because];
-  if (conditions.cpuLimit === "no-uploads" || conditions.cpuLimit === "no-peers") because.push("cpu");
-  if (conditions.isBandwidthLow) because.push("bandwidth");
-  if (!upload.isOn) because.push("upload");
-  if (options.uploadSlots === 0) because.push("uploadSlots");
-  const { uploadedBytes = 0 } = account.totals;
-  // Not even one more chunk may be sent.
-  if (uploadedBytes + MAX_CHUNK_BYTES > options.maxUploadBytes) because.push("maxUploadBytes");
-  return because;
+  return uploadLimits(
+    { ...options, upload: upload.isOn },
+    {
+      device: conditions,
+      isBandwidthLow: conditions.isBandwidthLow,
+      isCpuBusy: conditions.cpuLimit === "no-uploads" || conditions.cpuLimit === "no-peers",
+      uploadedBytes: account.totals.uploadedBytes,
+    },
+  );
 }

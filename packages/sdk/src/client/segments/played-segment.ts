@@ -20,6 +20,8 @@ export interface PlayedSegment {
   readonly isNamed: boolean;
   /** See `Playback.group`. */
   readonly group: string;
+  /** See `Playback.isPreload`. */
+  readonly isPreload?: boolean | undefined;
   /** Those that the player will request after it. */
   readonly next: readonly NamedSegment[];
 }
@@ -36,7 +38,7 @@ export function idOfSegment(name: string, { sequence }: SegmentAddress): string 
   return sequence === undefined ? name : `${name}#${sequence}`;
 }
 
-export function asNamed({ url, range, sequence }: PlayedSegment): NamedSegment {
+export function asNamed({ url, range, sequence }: SegmentAddress): NamedSegment {
   return { url, range: range && { offset: range.start, sizeBytes: range.end - range.start }, sequence };
 }
 

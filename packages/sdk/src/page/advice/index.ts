@@ -19,6 +19,8 @@ const REASONS_WITH_PEERS = /^(too-early|too-slow|not-on-peers)$/;
 const PROBES = new WeakMap<Symptoms, Probes>();
 
 export async function advise(symptoms: Symptoms): Promise<Advice[]> {
+  // The engine that had those peers is starting again, as after the browser has frozen the tab.
+  if (symptoms.looksWithPeers > 0 && symptoms.rivulet.stats.peer === "") return [];
   const notes = pageNotes();
   const own = (await Promise.all([probe(symptoms), inspect(symptoms)])).flat();
   const { rivulet, page, looksWithPeers } = symptoms;

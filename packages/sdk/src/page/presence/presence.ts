@@ -8,10 +8,11 @@ import type { GivenOptions } from "../../client/options.ts";
 import { pageStorage } from "../../client/page-storage.ts";
 import { CohortAssignment } from "../../client/policy/cohort.ts";
 import { mayStore } from "../../client/policy/may-store.ts";
+import { uploadLimits } from "../../client/policy/upload-limits.ts";
 import { isVideoSegment } from "../../client/segments/playback.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import { isOffer, REFUSE } from "../../engine/signals.ts";
-import { deviceLimits, type NavigatorLike, type SharingLimit, strictest } from "../../platform/conditions.ts";
+import { browserConditions, type Conditions } from "../../platform/conditions.ts";
 import { createIdentity, type Identity, randomBytes, sha256 } from "../../platform/crypto.ts";
 import { FINAL_ERRORS, socketUrl } from "../../platform/tracker/connection.ts";
 import type { CauseName } from "../../protocol/advice/causes.ts";
@@ -58,7 +59,7 @@ export interface OriginOnly {
 }
 
 interface PresenceEvents {
-  /** What the page offers may have changed: with a welcome, a policy, `setUpload` or `stopSeeding`, and once a minute. */
+  /** What the page offers may have changed: with a welcome, a policy, the device's conditions, `setUpload` or `stopSeeding`, and once a minute. */
   offer: undefined;
   /** Any of the getters may have changed. */
   change: undefined;
@@ -87,12 +88,14 @@ export class Presence extends Emitter<PresenceEvents> {
   declare readonly cohort: CohortAssignment;
   readonly #options: GivenOptions;
   readonly #events: WaitingEvents;
+  readonly #device: Conditions;
   readonly #expiries: Record<ContentId, ReturnType<typeof setTimeout>> = {};
   /** The title that each swarm was last joined for. */
   readonly #playlists: Record<ContentId, string | undefined> = {};
   /** Also those that were left, since a refusal may arrive after that. */
   readonly #fileSwarms = new Set<ContentId>();
   readonly #originRate = new SendingRate();
+  #unwatch: (() => void) | undefined;
   #refusesFiles = false;
   #socket: WebSocket | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -105,6 +108,7 @@ export class Presence extends Emitter<PresenceEvents> {
     this.cause = originOnly?.cause;
     this.#options = options;
     this.#events = events;
+    this.#device = browserConditions(options);
     this.cohort = new CohortAssignment({ next: Math.random }, mayStore(options) ? pageStorage : undefined);
   }
 
@@ -115,9 +119,8 @@ export class Presence extends Emitter<PresenceEvents> {
 
   /** Whether the page would upload to a peer. */
   get seeds(): boolean {
-    return (
-      this.#takesPeers && this.policy.uploads && this.#options.upload !== false && this.#limit === "none"
-    );
+    const facts = { device: this.#device, isBandwidthLow: this.headroom.isLow };
+    return this.#connects && this.policy.uploads && uploadLimits(this.#options, facts).length === 0;
   }
 
   /** The server has not said yet who is in the page's swarms. */
@@ -131,7 +134,8 @@ export class Presence extends Emitter<PresenceEvents> {
   async connect(): Promise<void> {
     const { signal = "", token = "" } = this.#options;
     this.release()?.close();
-    if (this.#limit === "no-peers") return this.#setState("off");
+    if (this.#device.sharingLimit === "no-peers") return this.#setState("off");
+    this.#unwatch = this.#device.onChange(() => this.announceAll());
     this.#expectMessage();
     const timer = this.#timer;
     try {
@@ -155,6 +159,7 @@ export class Presence extends Emitter<PresenceEvents> {
     const socket = this.#socket;
     this.emit("closing", undefined);
     clearTimeout(this.#timer);
+    this.#unwatch?.();
     if (socket) socket.onopen = socket.onmessage = socket.onclose = null;
     this.#socket = this.#timer = this.welcome = undefined;
     return socket;
@@ -194,11 +199,6 @@ export class Presence extends Emitter<PresenceEvents> {
 
   send(message: ClientMessage): void {
     if (this.#socket?.readyState === OPEN) this.#socket.send(JSON.stringify(message));
-  }
-
-  /** Without the battery, which only the engine watches. */
-  get #limit(): SharingLimit {
-    return strictest(deviceLimits(this.#options, navigator as NavigatorLike));
   }
 
   get #connects(): boolean {

@@ -1,6 +1,6 @@
 import { promisifyRequest } from "idb-keyval";
 import { connect } from "./connection.ts";
-import { CATALOGUE, DATABASE, rangeUnder, recordsUnder, SEGMENT } from "./indexeddb-records.ts";
+import { CATALOGUE, DATABASE, recordsUnder } from "./indexeddb-records.ts";
 
 /*
  * The database as a Service Worker uses it: it writes the records under `worker:` and only reads pieces. This is
@@ -119,17 +119,6 @@ export async function hasPieces(hashes: readonly string[]): Promise<boolean> {
     Promise.all(hashes.map((hash) => promisifyRequest(records.getKey(hash)))),
   );
   return !keys.includes(undefined);
-}
-
-/**
- * The keys of the stored segments, with their prefix. Their bytes are not read.
- * @throws DOMException when storage is forbidden.
- */
-export async function storedSegmentKeys(): Promise<Set<string>> {
-  const keys = await store("readonly", (records) =>
-    promisifyRequest(records.getAllKeys(rangeUnder(SEGMENT))),
-  );
-  return new Set(keys.map(String));
 }
 
 /**

@@ -1,7 +1,7 @@
 import { del, get, promisifyRequest, set } from "idb-keyval";
 import type { FileHashes } from "../../content/manifest.ts";
 import type { SegmentPlace } from "../../content/segment-query.ts";
-import { connect } from "./connection.ts";
+import { type Connection, connect } from "./connection.ts";
 import { SEGMENT_INDEX } from "./indexeddb-records.ts";
 
 /** A video segment that this browser has loaded. It is stored under these names, of which 0.4.0 omits the optional ones. */
@@ -43,13 +43,7 @@ const TRIM_EVERY = 256;
 
 /** Opens the database at the first use. */
 export function openSegmentIndex(): SegmentIndex {
-  const { store } = connect(
-    SEGMENT_INDEX,
-    () => index.onGone?.(),
-    (created) => {
-      for (const field of ["title", "loadedAt"]) created.createIndex(field, field);
-    },
-  );
+  const { store } = connectSegmentIndex(() => index.onGone?.());
   let puts = 0;
   const index: SegmentIndex = {
     get: (key) => get(key, store),
@@ -64,6 +58,12 @@ export function openSegmentIndex(): SegmentIndex {
       store("readonly", (records) => promisifyRequest(records.index("title").getAll(title))),
   };
   return index;
+}
+
+export function connectSegmentIndex(onGone?: () => void): Connection {
+  return connect(SEGMENT_INDEX, onGone, (created) => {
+    for (const field of ["title", "loadedAt"]) created.createIndex(field, field);
+  });
 }
 
 async function trim(records: IDBObjectStore): Promise<void> {

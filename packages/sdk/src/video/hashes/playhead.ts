@@ -91,6 +91,7 @@ export class Playhead {
       pattern,
       isNamed: name !== undefined,
       group: `${playback.group ?? ""}`,
+      isPreload: playback.isPreload,
       next,
     };
   }

@@ -68,7 +68,9 @@ export class StoredTitle {
     const placed = placeSegment(segment, { ...received, headers, mayCopy, ageMs }, this.#writer);
     void this.index.add(segment, placed);
     const { session, playlist, lasting } = this.#parts;
-    if (lasting) for (const hook of session.hooks) hook.onStored?.(playlist, segment.url);
+    if (lasting)
+      for (const hook of session.hooks)
+        hook.onStored?.(playlist, segment.url, { ...segment, sizeBytes: placed.file.sizeBytes });
     // The HTTP cache has it under the response's URL.
     if (placed.keptIn === "http-cache" && responseUrl !== placed.key) return false;
     return (await this.#offer([placed], true)).length > 0;

@@ -15,7 +15,7 @@ export const watched: Plugin = {
     const tell = (call: (seeder: WatchedSeeder) => void) => void seeder.then((one) => one && call(one));
     return {
       onVideo: (playlist, url) => tell(({ titles }) => titles.played(playlist, url)),
-      onStored: (playlist, url) => tell(({ titles }) => titles.record(playlist, url)),
+      onStored: (...stored) => tell(({ titles }) => titles.record(...stored)),
       onStopSeeding: () => tell(({ titles }) => titles.review()),
       close: () => tell((one) => one.close()),
     };

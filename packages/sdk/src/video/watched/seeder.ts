@@ -3,6 +3,7 @@ import type { PageStorage } from "../../client/page-storage.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
 import { MAX_LOADED_FILES } from "../../content/segment-query.ts";
 import { MAX_PRIVATE_RESOURCES } from "../../engine/transfer/transfer.ts";
+import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import type { ListedSegments } from "../hashes/listed-segments.ts";
 import { LoadedReport } from "../hashes/loaded-report.ts";
 import type { SegmentLists } from "../hashes/segment-lists.ts";
@@ -37,6 +38,7 @@ export class WatchedSeeder {
       pageUrl: environment.pageUrl,
       index: environment.segmentIndex,
       hasher: sources.hasher,
+      fetch: environment.fetch,
       service: () => offer.info,
       maySeed: () => maySeed(parts),
       onOffers: (offers) => this.#seedOnly(offers),
@@ -74,42 +76,66 @@ export class WatchedSeeder {
 
 /** Opens a content, which stays empty until a peer comes for it. Returns a function that closes it. */
 function seed(offer: Offer, parts: SeederParts): () => void {
-  const { playlist, swarm, playing, isAnnounced, segments } = offer;
   const { environment, emitter } = parts;
+  const contents: ListedSegments[] = [];
+  let segments: Promise<readonly IndexedSegment[]> | undefined;
+  let [hasCompany, isClosed, reportedAt] = [false, false, Number.NEGATIVE_INFINITY];
+  const reportIfDue = () => {
+    if (!hasCompany || environment.now() - reportedAt < REPEAT_REPORT_MS) return;
+    reportedAt = environment.now();
+    void segments?.then((all) => report(offer.playlist, all, parts));
+  };
+  /** A long track needs several contents, which share its swarm. */
+  const fill = (all: readonly IndexedSegment[]) => {
+    if (isClosed) return;
+    for (let at = 0; at * MAX_PRIVATE_RESOURCES < all.length; at++) {
+      const listed = contents[at] ?? open({ ...offer, isAnnounced: false }, parts);
+      contents[at] = listed;
+      void listed.keep(all.slice(at * MAX_PRIVATE_RESOURCES, (at + 1) * MAX_PRIVATE_RESOURCES), false);
+    }
+  };
+  const onCompany = (has: boolean) => {
+    hasCompany = has;
+    if (has && !segments) {
+      segments = offer.segments();
+      void segments.then(fill);
+    }
+    reportIfDue();
+  };
+  contents.push(open(offer, parts, onCompany));
+  const unlisten = emitter.on("peer-connected", reportIfDue);
+  return () => {
+    isClosed = true;
+    unlisten();
+    for (const listed of contents) listed.close();
+  };
+}
+
+function open(offer: Offer, parts: SeederParts, onCompany?: (hasCompany: boolean) => void): ListedSegments {
+  const { playlist, swarm, playing, isAnnounced } = offer;
   const ignore = () => undefined;
   const listed = new parts.ListedSegments({ playlist, isLive: false }, parts, {
     onDelivered: ignore,
     onStale: ignore,
   });
-  let hasCompany = false;
-  let reportedAt = Number.NEGATIVE_INFINITY;
-  const reportIfDue = () => {
-    if (!hasCompany || environment.now() - reportedAt < REPEAT_REPORT_MS) return;
-    reportedAt = environment.now();
-    void report(offer, parts);
-  };
-  listed.open.then((open) => {
-    open.onCompany = (has) => {
-      hasCompany = has;
-      if (has) void listed.keep(segments.slice(0, MAX_PRIVATE_RESOURCES), false);
-      reportIfDue();
-    };
-    open.input({
+  listed.open.then((opened) => {
+    opened.onCompany = onCompany;
+    opened.input({
       type: "meet",
-      content: open.manifest.content,
+      content: opened.manifest.content,
       swarms: [swarm],
       watched: { playing, isUnannounced: !isAnnounced },
     });
   }, ignore);
-  const unlisten = emitter.on("peer-connected", reportIfDue);
-  return () => {
-    unlisten();
-    listed.close();
-  };
+  return listed;
 }
 
 /** Without an origin map, the manifest service downloads and hashes a segment only if a peer could send it. */
-async function report({ playlist, segments }: Offer, parts: SeederParts): Promise<void> {
+async function report(
+  playlist: string,
+  segments: readonly IndexedSegment[],
+  parts: SeederParts,
+): Promise<void> {
   const service = parts.offer.info;
   if (!service || service.mapped) return;
   const loaded = new LoadedReport();

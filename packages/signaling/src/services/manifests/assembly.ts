@@ -101,6 +101,7 @@ export function assemble(given: AssemblyParts) {
     files,
     streams,
     lists,
+    positions,
     viewerUrls,
   };
 }

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { IGNORE_HEADER, LINKS_TYPE, PAUSED_HEADER, TICKET_HEADER } from "@rivulet/sdk/content";
+import { IGNORE_HEADER, LINKS_TYPE, PAUSED_HEADER, PUBLIC_HEADER, TICKET_HEADER } from "@rivulet/sdk/content";
 import type { PageOriginList } from "../../config/page-origin.ts";
 import { type Failure, failed, statusOf } from "./common/failure.ts";
 import type { PublicKey, SealedManifest } from "./common/signer.ts";
@@ -34,7 +34,7 @@ export function corsHeaders(pages: PageOriginList, origin: string | undefined): 
 }
 
 const ALWAYS = {
-  "access-control-expose-headers": `${SIGNATURE_HEADER}, ${LEFT_OUT_HEADER}, ${TICKET_HEADER}, ${IGNORE_HEADER}, ${PAUSED_HEADER}, retry-after`,
+  "access-control-expose-headers": `${SIGNATURE_HEADER}, ${LEFT_OUT_HEADER}, ${TICKET_HEADER}, ${IGNORE_HEADER}, ${PAUSED_HEADER}, ${PUBLIC_HEADER}, retry-after`,
   "cross-origin-resource-policy": "cross-origin",
   "x-content-type-options": "nosniff",
 };
@@ -66,6 +66,12 @@ export function listResponse(
     ...(ticket && { [TICKET_HEADER]: ticket }),
   };
   return { status: 200, headers, body: bytes };
+}
+
+/** See `SegmentQuery.public`. */
+export function publicResponse(isPublic: boolean | undefined): ManifestResponse {
+  const headers = isPublic === undefined ? {} : { [PUBLIC_HEADER]: `${Number(isPublic)}` };
+  return { status: 204, headers, body: EMPTY };
 }
 
 /** Says why a response has no hashes. `flags`: see `ViewerUrls`. */

@@ -7,6 +7,7 @@ import { NO_RULES } from "#sdk/content/stream-urls.ts";
 const SITE = "https://site.example";
 const WRITER = {
   names: canonicalNames(`${SITE}/index.m3u8`, NO_RULES, { ignoreQuery: ["v"] }),
+  options: {},
   canReadHttpCache: (url: string) => url.startsWith(SITE),
 };
 
@@ -28,6 +29,13 @@ test("the store gets what peers have sent, and a copy of what the HTTP cache doe
     Object.values(placed).map(({ keptIn }) => keptIn),
     ["http-cache", "store", "both", "both", "both", "http-cache"],
   );
+});
+
+test("with public prefixes, the store gets a copy from the page's own origin too", () => {
+  const url = `${SITE}/1.ts`;
+  const received = { headers: new Headers(), responseUrl: url, mayCopy: true, ageMs: 0 } as ReceivedSegment;
+  const writer = { ...WRITER, options: { seedWatched: ["/"] } };
+  assert.equal(placeSegment({ url, range: undefined }, received, writer).keptIn, "both");
 });
 
 test("the key follows the page's rules, and the service's place only the service's", () => {

@@ -69,6 +69,18 @@ test("a mapping that has no file is blamed; a missing file of one that works is 
   assert.deepEqual(requests, ["HEAD 0.ts"]);
 });
 
+test("a live segment that the folder lacks is not blamed on an overloaded process", async (t) => {
+  const site = await packager(t, hasAll);
+  const { post, clock, warnings } = await titleStage(t, [], {
+    originMap: [`${site.base}=${site.folder}`],
+    manifestPatienceMs: 30,
+  });
+  const asked = post(["/live/0.ts"], { live: true, playlist: "/live/" });
+  await waitFor(() => clock.timers > 1 && clock.nextInMs === 30);
+  clock.pass(30);
+  assert.deepEqual([await asked, warnings], [{}, []]);
+});
+
 test("an empty segment is left out, and nothing is blamed", async (t) => {
   const { ask, write, problems } = await stage(t);
   write("0.ts", Buffer.alloc(0));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createPublicKey, generateKeyPairSync, verify } from "node:crypto";
 import { utimesSync, writeFileSync } from "node:fs";
+import type { ServerResponse } from "node:http";
 import { join } from "node:path";
 import { test } from "node:test";
 import { MemoryHub } from "#signaling/cluster/memory.ts";
@@ -212,6 +213,21 @@ test("a ticket ends with its viewer's token, although the viewer keeps sending r
   publish("2.ts");
   for (const one of [ann, brief]) await one.ask("2.ts");
   assert.deepEqual(await brief.pushed(), {});
+});
+
+test("the log says when the CDN fails over to other bytes than the map has", async (t) => {
+  const gate = ({ pathname }: URL, response: ServerResponse) =>
+    /[12]\.ts/.test(pathname) &&
+    response
+      .setHeader("content-length", pathname.includes("1.ts") ? 4000 : 5000)
+      .end(segmentBytes("backup", 4000));
+  for (const name of ["1.ts", "2.ts"]) {
+    const { audience, publish, base, problems } = await event(t, "mapped", { gate });
+    const [ann] = await audience(2);
+    publish(name);
+    await ann.ask(name, { check: { url: `${base}${name}?token=paid-1`, root: "the backup's" } });
+    assert.match(problems(), /--origin-map.*(failed over|failover) to another encoder/, name);
+  }
 });
 
 test("a forged ticket follows nothing, and another rendition replaces the one before", async (t) => {

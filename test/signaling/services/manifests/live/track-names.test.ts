@@ -38,6 +38,9 @@ test("the expiry of common signatures is read", () => {
     "Expires=1800000000&Signature=a",
     "hdnts=st=1~exp=1800000000~acl=/*",
     "hdnts=exp%3D1800000000",
+    "X-Amz-Date=20270115T070000Z&X-Amz-Expires=3600&X-Amz-Signature=a",
+    "x-goog-date=20270115T075900Z&x-goog-expires=60&x-goog-signature=a",
+    "sv=2022-11-02&se=2027-01-15T08%3A00%3A00Z&sig=a",
   ])
     assert.equal(signatureExpiry(new URL(`${BASE}1.ts?${query}`)), 1_800_000_000_000, query);
   assert.equal(signatureExpiry(new URL(`${BASE}1.ts?token=a&expires=60`)), Number.POSITIVE_INFINITY);

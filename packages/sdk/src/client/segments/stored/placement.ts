@@ -1,6 +1,7 @@
 import { placeOf, type SegmentPlace } from "../../../content/segment-query.ts";
 import { withoutSession } from "../../../content/stream-urls.ts";
 import type { IndexedSegment } from "../../../platform/store/segment-index.ts";
+import type { GivenOptions } from "../../options.ts";
 import { parseSegmentUrl, segmentUrl } from "../byte-ranges.ts";
 import type { CanonicalNames } from "../canonical-names.ts";
 import { idOfSegment, type SegmentAddress } from "../played-segment.ts";
@@ -9,6 +10,7 @@ import { latestExpiry, type SegmentVersion } from "./index-entry.ts";
 /** A page that keeps the segments of one title, with an engine or without. */
 export interface SegmentWriter {
   readonly names: Pick<CanonicalNames, "title" | "canonical" | "byService">;
+  readonly options: Pick<GivenOptions, "seedWatched">;
   /** Undefined: there is no HTTP cache. */
   readonly canReadHttpCache: ((url: string) => boolean) | undefined;
 }
@@ -34,7 +36,9 @@ export function placeSegment(
   writer: SegmentWriter,
 ): PlacedSegment {
   const key = indexKeyOf(segment, writer.names);
-  const isReadable = responseUrl === key && canReadCached(key, writer);
+  // Prefixes allow watched titles on the page's own origin, and a later page cannot know what the HTTP cache has kept.
+  const isWatched = typeof writer.options.seedWatched === "object";
+  const isReadable = responseUrl === key && !isWatched && canReadCached(key, writer);
   return {
     key,
     title: writer.names.title,

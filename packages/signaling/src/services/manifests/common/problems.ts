@@ -90,6 +90,19 @@ export class Problems {
     );
   }
 
+  /** A viewer's segment has other bytes than this server's. */
+  differs(name: string, isMapped: boolean): void {
+    const ofMap = isMapped
+      ? "The CDN may have other bytes than --origin-map, as after a failover to another encoder. "
+      : "";
+    this.report(
+      `differs ${folderOf(name)}`,
+      `a viewer got other bytes from ${quoted(folderOf(name))} than this server, and stays with the origin. ${ofMap}` +
+        "Segments that differ by cookie, by region or with each request cannot be shared: make them the same for all, " +
+        "or name the folder in --manifest-exclude.",
+    );
+  }
+
   /** Two viewers' URLs of this segment have got different bytes. */
   varies(name: string): void {
     this.report(

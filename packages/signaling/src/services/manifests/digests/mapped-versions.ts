@@ -50,6 +50,10 @@ export class MappedVersions {
     return isSame;
   }
 
+  isAwaited(mapped: Mapped): boolean {
+    return this.#pauses.has(pathOf(mapped));
+  }
+
   async find(lookup: Lookup, mapped: Mapped): Promise<Version | Failure> {
     const { source, options, clock } = this.#parts;
     // First, so that a file which the folder lacks costs the CDN nothing.
@@ -221,7 +225,8 @@ function notYet(name: string): Failure {
 function otherThanMapped(name: string): Failure {
   return failed(
     "origin-map-mismatch",
-    `${withoutQuery(name)} has another size or other bytes than its file under --origin-map. Check the mapping's prefix and target.`,
+    `${withoutQuery(name)} has another size or other bytes than its file under --origin-map. ` +
+      "Check the mapping's prefix and target, and whether the CDN has failed over to another encoder.",
   );
 }
 

@@ -1,4 +1,5 @@
 import { isOfTrack } from "@rivulet/sdk/content";
+import { second } from "@rivulet/sdk/protocol";
 import type { Section } from "../common/section.ts";
 
 const NUMBERS = /\d+/g;
@@ -44,7 +45,19 @@ export function renamed(
 }
 
 /** When a CDN's signature in this URL expires, in ms since the epoch. Infinity if it does not say. */
-export function signatureExpiry({ href }: URL): number {
+export function signatureExpiry({ href, searchParams }: URL): number {
   const [, seconds] = /(?:[?&~=/]|%3D|%7E)exp(?:ires)?(?:=|%3D)(\d{10})(?!\d)/i.exec(href) ?? [];
-  return seconds ? Number(seconds) * 1000 : Number.POSITIVE_INFINITY;
+  const get = (name: RegExp) => [...searchParams].find(([one]) => name.test(one))?.[1] ?? "";
+  // Signature Version 4 of S3 and Cloud Storage has a start and a lifetime.
+  const start = get(/^x-(amz|goog)-date$/i).replace(
+    /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/,
+    "$1-$2-$3:$4:$5",
+  );
+  const ends = [
+    Number(seconds) * second,
+    Date.parse(start) + Number.parseInt(get(/^x-(amz|goog)-expires$/i), 10) * second,
+    // Azure's shared access signatures.
+    searchParams.has("sig") ? Date.parse(get(/^se$/)) : Number.NaN,
+  ];
+  return Math.min(...ends.filter(Number.isFinite));
 }

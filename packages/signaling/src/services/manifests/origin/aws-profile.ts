@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { badOption } from "../../../config/option-names.ts";
 import { ifValid } from "../../../json/read.ts";
+import { type AwsSection, awsSections, readAwsFile } from "./aws-files.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -11,45 +11,77 @@ interface Key {
   readonly sessionToken?: string;
 }
 
+const KEY_VARIABLES = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"];
+
 /**
- * The settings of the AWS command line: its variables, or else a profile in its two files. No message quotes a value, which may be
- * a secret.
+ * The settings of the AWS command line: its variables, or else a profile in its two files. Where they leave the endpoint or the key
+ * in doubt, it refuses, because a signed request must not go to another host. No message quotes a value, which may be a secret.
  */
 export class AwsProfile {
-  /** The shared credentials file, unless the variables have the key. */
+  /** The file that has the key, unless the variables have it. */
   readonly keyFile: string | undefined;
   readonly region: string;
   readonly endpoint: string | undefined;
   readonly addressingStyle: string;
   readonly #name: string;
+  /** Those of the profile in `keyFile`. */
+  readonly #headings: readonly string[];
   #key: Key;
 
   /** @throws RivuletError `bad-option`. */
   constructor(variables: Variables) {
     const read = (...names: string[]) => names.map((name) => variables[name]?.trim()).find(Boolean);
+    const name = read("AWS_PROFILE", "AWS_DEFAULT_PROFILE") ?? "default";
+    if (name !== (read("AWS_DEFAULT_PROFILE") ?? name))
+      throw badOption("AWS_PROFILE and AWS_DEFAULT_PROFILE name different profiles. Unset one of them.");
+    const given = KEY_VARIABLES.map((variable) => read(variable));
+    const hasVariables = Boolean(given[0] || given[1]);
+    const endpoint = read("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
     const home = read("HOME", "USERPROFILE");
-    const fileOf = (variable: string, name: string) => read(variable) ?? (home && join(home, ".aws", name));
-    const textOf = (path?: string) => (path ? ifValid(() => readFileSync(path, "utf8")) : undefined);
-    this.#name = read("AWS_PROFILE") ?? "default";
-    const given = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"].map((name) =>
-      read(name),
-    );
-    this.keyFile = given[0] || given[1] ? undefined : fileOf("AWS_SHARED_CREDENTIALS_FILE", "credentials");
-    const keys = textOf(this.keyFile);
-    if (keys === undefined && !(given[0] && given[1]))
+    const fileOf = (variable: string, file: string): AwsFile => {
+      const path = read(variable)?.replace(/^~(?=\/)/, home ?? "~") ?? (home && join(home, ".aws", file));
+      // With a key in the variables, a service needs no home folder, and may be kept out of it.
+      const isOptional = hasVariables && (endpoint || !read(variable));
+      return { path, text: isOptional ? ifValid(() => readAwsFile(path)) : readAwsFile(path) };
+    };
+    const credentials = fileOf("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+    const config = fileOf("AWS_CONFIG_FILE", "config");
+    if (config.text === undefined && read("AWS_CONFIG_FILE") && !endpoint)
+      throw badOption("AWS_CONFIG_FILE names no file. Correct it, or unset it.");
+    const inConfig = name === "default" ? [name, `profile ${name}`] : [`profile ${name}`];
+    const [own, configured] = [profileIn(credentials, [name]), profileIn(config, inConfig)];
+    const profile = new Map([...configured, ...own]);
+    const isKeyInConfig = !own.has("aws_access_key_id") && configured.has("aws_access_key_id");
+    const keys = isKeyInConfig ? config : credentials;
+    if (hasVariables ? !(given[0] && given[1]) : keys.text === undefined)
       throw badOption(
         "--origin-map names a bucket, so set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
           "or name a readable file in AWS_SHARED_CREDENTIALS_FILE.",
       );
-    this.#key =
-      keys === undefined ? keyOf(given, "AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN") : this.#keyIn(keys);
-    const section = this.#name === "default" ? "default" : `profile ${this.#name}`;
-    const config = sectionOf(textOf(fileOf("AWS_CONFIG_FILE", "config")) ?? "", section);
-    // A profile's endpoint must not get a key that is not its own.
-    const own = this.keyFile ? config : undefined;
-    this.region = read("AWS_REGION", "AWS_DEFAULT_REGION") ?? own?.get("region") ?? "us-east-1";
-    this.endpoint = read("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") ?? own?.get("endpoint_url");
-    this.addressingStyle = config.get("s3.addressing_style") ?? "auto";
+    if (!hasVariables && profile.has("role_arn"))
+      throw badOption(
+        `The server cannot assume the role_arn of the profile ${name}. Give it a profile that has the role's temporary key.`,
+      );
+    this.#name = name;
+    this.#headings = isKeyInConfig ? inConfig : [name];
+    this.keyFile = hasVariables ? undefined : keys.path;
+    this.#key = hasVariables
+      ? keyOf(given, "AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN")
+      : this.#keyIn(keys.text ?? "");
+    this.region =
+      read("AWS_REGION", "AWS_DEFAULT_REGION") ??
+      (hasVariables ? undefined : profile.get("region")) ??
+      "us-east-1";
+    this.endpoint = endpoint ?? endpointOf(name, profile, config);
+    if (hasVariables && this.endpoint !== endpoint)
+      throw badOption(
+        `The key is in AWS_ACCESS_KEY_ID, but the endpoint is in the profile ${name}. Set AWS_ENDPOINT_URL to the key's storage.`,
+      );
+    const isIgnored =
+      read("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS") ?? profile.get("ignore_configured_endpoint_urls");
+    if (this.endpoint && isIgnored?.toLowerCase() === "true")
+      throw badOption("An endpoint is set, and ignore_configured_endpoint_urls too. Remove one of them.");
+    this.addressingStyle = profile.get("s3.addressing_style") ?? "auto";
     if (!/^[\w-]+$/.test(this.region))
       throw badOption("AWS_REGION, or the profile's region, must be a region's name, such as eu-central-1.");
     if (!["auto", "path", "virtual"].includes(this.addressingStyle))
@@ -66,15 +98,48 @@ export class AwsProfile {
   }
 
   #keyIn(text: string): Key {
-    const section = sectionOf(text, this.#name);
-    const values = ["access_key_id", "secret_access_key", "session_token"].map((name) =>
-      section.get(`aws_${name}`),
-    );
+    const section = profileIn({ path: this.keyFile, text }, this.#headings);
+    const values = KEY_VARIABLES.map((variable) => section.get(variable.toLowerCase()));
     const where = `[${this.#name}] of ${this.keyFile}`;
     if (!values[0] || !values[1])
       throw badOption(`Write aws_access_key_id and aws_secret_access_key into ${where}, or set AWS_PROFILE.`);
     return keyOf(values, `aws_access_key_id and aws_session_token in ${where}`);
   }
+}
+
+interface AwsFile {
+  readonly path: string | undefined;
+  /** Undefined if it does not exist. */
+  readonly text: string | undefined;
+}
+
+/** The settings under all of these headings. AWS's tools disagree on which of two counts. */
+function profileIn({ path, text = "" }: AwsFile, headings: readonly string[]): AwsSection {
+  const sections = awsSections(text, path);
+  const settings = headings.flatMap((heading) => [...(sections.get(heading) ?? [])]);
+  const merged = new Map(settings);
+  const [differing] = settings.find(([name, value]) => merged.get(name) !== value) ?? [];
+  if (differing)
+    throw badOption(`[${headings.join("] and [")}] of ${path} both have ${differing}. Keep one of them.`);
+  return merged;
+}
+
+/** That of the profile's `services` section comes first. Undefined stands for AWS. */
+function endpointOf(name: string, profile: AwsSection, config: AwsFile): string | undefined {
+  const sections = awsSections(config.text ?? "", config.path);
+  const services = profile.has("services") ? sections.get(`services ${profile.get("services")}`) : new Map();
+  if (!services)
+    throw badOption(
+      `The profile ${name} names services for which ${config.path} has no [services NAME] section.`,
+    );
+  const endpoint = services.get("s3.endpoint_url") ?? profile.get("endpoint_url");
+  // AWS's tools would ignore these, but the owner means other storage than AWS.
+  const misplaced = [profile, services, sections.get(name) ?? []].flatMap((section) => [...section]);
+  if (!endpoint && misplaced.some(([setting]) => /^(s3(api)?\.)?endpoint(_url)?$/.test(setting)))
+    throw badOption(
+      `The endpoint of the profile ${name} is not where AWS's tools read it. Write endpoint_url directly below [profile ${name}].`,
+    );
+  return endpoint;
 }
 
 /** `subject`: the two that become headers. */
@@ -85,22 +150,4 @@ function keyOf(
   if (/[^\x21-\x7e]/.test(accessKeyId + (sessionToken ?? "")))
     throw badOption(`${subject} must be printable ASCII without spaces.`);
   return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
-}
-
-/** The values of one section of an INI file. Those that are indented below an empty `s3 =` are named `s3.NAME`. */
-function sectionOf(text: string, wanted: string): Map<string, string> {
-  const values = new Map<string, string>();
-  let section: string | undefined;
-  let parent: { readonly name: string; readonly depth: number } | undefined;
-  for (const line of text.split("\n")) {
-    const heading = /^\s*\[([^\]]*)\]/.exec(line)?.[1];
-    if (heading !== undefined) [section, parent] = [heading.trim().replace(/\s+/, " "), undefined];
-    const [, indent = "", given, rest = ""] = /^(\s*)(\w+)\s*=(.*)$/s.exec(line) ?? [];
-    if (section !== wanted || given === undefined) continue;
-    const [name, value] = [given.toLowerCase(), rest.trim()];
-    if (parent && indent.length <= parent.depth) parent = undefined;
-    if (value) values.set(parent ? `${parent.name}.${name}` : name, value);
-    else parent ??= { name, depth: indent.length };
-  }
-  return values;
 }

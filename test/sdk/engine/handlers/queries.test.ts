@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Resource } from "#sdk/content/manifest.ts";
+import type { TrackQuery } from "#sdk/engine/io.ts";
+import { CAN_QUERY } from "#sdk/protocol/capabilities.ts";
+import { fileLocator } from "#sdk/protocol/knowledge.ts";
+import { contentNo } from "#test/simulator/sim-content.ts";
+import { connect, exchange, file, type Title, Visitor } from "#test/support/engine/deployments.ts";
+import { of } from "#test/support/engine/stage.ts";
+
+const [FILM, OTHER] = [contentNo(101), contentNo(102)];
+const SEGMENTS = Array.from({ length: 6 }, (_, n) => file(`segment ${n}`, 1));
+const loaded = (name: number) => ({ name, locator: fileLocator(SEGMENTS[name] as Resource), pieces: 1 });
+
+/** A segment's name is its number, plus `shift`. */
+function holds(
+  visitor: Visitor,
+  title: Title,
+  numbers: readonly number[],
+  { files = SEGMENTS, shift = 0 } = {},
+): void {
+  for (const n of numbers) {
+    visitor.adopts(title, files[n] as Resource);
+    visitor.input({
+      type: "segments-named",
+      content: title.content,
+      names: [[n + shift, title.geometry.indices.end - 1]],
+    });
+  }
+}
+
+/** A viewer that has loaded segment 0, and a peer. `isReleased`: that announces no queries. */
+function pair(isReleased = false) {
+  const [viewer, peer] = [new Visitor(1), new Visitor(2)];
+  const [own, title] = [viewer.opensTitle(FILM), peer.opensTitle(FILM)];
+  connect(viewer, peer, FILM);
+  if (isReleased)
+    for (const { frame } of [...peer.outbox, ...viewer.outbox])
+      Object.assign(frame, { request: frame.request & ~CAN_QUERY });
+  exchange([viewer, peer], 4);
+  const found = (more: Partial<TrackQuery> = {}) => {
+    const query = { track: "video", loaded: loaded(0), names: [1, 2, 3, 4], loading: [], ...more };
+    const ask = () => of(viewer.input({ type: "track-query", content: own.content, query }), "event");
+    ask();
+    exchange([viewer, peer], 20);
+    return ask().flatMap(({ event }) =>
+      event.type === "availability" ? event.segments.map(([, one]) => one) : [],
+    );
+  };
+  return { viewer, peer, own, title, found };
+}
+
+test("a peer says which segments it has, is loading or wants, and again when that changes", () => {
+  const { peer, title, found } = pair();
+  holds(peer, title, [0, 1]);
+  peer.input({
+    type: "track-query",
+    content: title.content,
+    query: { track: "video", names: [2, 3], loading: [2] },
+  });
+  assert.deepEqual(found(), ["held", "loading", "wanted", "none"]);
+  holds(peer, title, [2]);
+  peer.input({ type: "lost", content: title.content, piece: 1 });
+  assert.deepEqual(found(), ["none", "held", "wanted", "none"]);
+});
+
+test("another encoding under the same names counts as nothing, and a peer of unknown encoding for one segment", () => {
+  const [old, unknown] = [pair(), pair()];
+  holds(old.peer, old.title, [0, 1, 2], { files: SEGMENTS.map((_, n) => file(`old ${n}`, 1)) });
+  holds(unknown.peer, unknown.title, [2, 3, 4]);
+  assert.deepEqual([old.found(), unknown.found()], [Array(4).fill("none"), ["none", "held", "none", "none"]]);
+});
+
+for (const [who, isReleased, shift] of [
+  ["of an earlier release", true, 0],
+  ["with other URLs", false, 100],
+] as const)
+  test(`a peer ${who} is expected to have the two segments after one that it has`, () => {
+    const { peer, title, found } = pair(isReleased);
+    holds(peer, title, [0, 1, 2], { shift });
+    assert.deepEqual(found(), ["held", "held", "none", "none"]);
+    assert.deepEqual(found({ loaded: loaded(3), names: [4, 5] }), ["none", "none"]);
+  });
+
+test("a peer that may not upload has nothing, and one of another title is neither asked nor told", () => {
+  const { peer, viewer, own, title, found } = pair();
+  holds(peer, title, [0, 1]);
+  peer.input({ type: "upload-allowed", allowed: false });
+  assert.deepEqual(found(), Array(4).fill("none"));
+
+  peer.input({ type: "upload-allowed", allowed: true });
+  const stranger = new Visitor(3);
+  stranger.opensTitle(OTHER);
+  for (const one of [peer, viewer]) connect(stranger, one);
+  exchange([viewer, peer, stranger], 4);
+  peer.receives(stranger.id, { type: "query", handle: 0, request: 1, names: [0, 1] });
+  viewer.input({
+    type: "track-query",
+    content: own.content,
+    query: { track: "video", names: [5], loading: [] },
+  });
+  const told = [...peer.outbox, ...viewer.outbox]
+    .filter((one) => one.peer === stranger.id)
+    .map(({ frame }) => frame);
+  assert.deepEqual(told, [{ type: "hits", handle: 0, request: 1, hits: [] }]);
+});
+
+test("a silent peer is waited for only half a second", () => {
+  const { viewer, own } = pair();
+  const { content } = own;
+  const ask = () =>
+    of(
+      viewer.input({ type: "track-query", content, query: { track: "video", names: [1], loading: [] } }),
+      "event",
+    ).flatMap(({ event }) => (event.type === "availability" ? event.segments : []));
+  assert.deepEqual(ask(), [[1, "unknown"]]);
+  viewer.wait(500);
+  assert.deepEqual(ask(), [[1, "none"]]);
+});
