@@ -37,6 +37,8 @@ test("there is a vector for every type of frame", () => {
     0x1b,
     0x1c,
     0x1d,
+    0x1e,
+    0x1f,
   ];
   assert.deepEqual(
     [...types].sort((a, b) => a - b),

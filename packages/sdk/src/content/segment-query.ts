@@ -3,7 +3,7 @@
  *
  *   { "viewer": "…", "title"?: "…", "live"?: true, "connected"?: true, "waiting"?: true, "token"?: "auth",
  *     "follow"?: { "track": "https://cdn.example/video/s*.m4s", "group": "video" },
- *     "check"?: { "url": …, "range"?: …, "root": <base64url>, "optional"?: true },
+ *     "check"?: { "url": …, "range"?: …, "root": <base64url>, "optional"?: true, "disputed"?: true },
  *     "first"?: [ { "url": …, "range"?: …, "root": <base64url> }, … ],
  *     "public"?: { "url": …, "range"?: … },
  *     "wanted": [ { "url": "https://cdn.example/video/7.m4s", "range"?: { "offset": 4096, "sizeBytes": 150000 }, "sequence"?: 7 }, … ],
@@ -67,6 +67,8 @@ export interface CheckedSegment extends NamedSegment {
   readonly root: string;
   /** Another segment of the track has passed, so this one is compared only if it is hashed already. */
   readonly optional?: boolean | undefined;
+  /** A peer has other bytes under this URL. Finding out whose are the usual ones is worth a download. */
+  readonly disputed?: boolean | undefined;
 }
 
 export interface LoadedFolder {

@@ -64,11 +64,14 @@ test("a peer says which segments it has, is loading or wants, and again when tha
   assert.deepEqual(found(), ["none", "held", "wanted", "none"]);
 });
 
-test("another encoding under the same names counts as nothing, and a peer of unknown encoding for one segment", () => {
+test("another encoding under the same names differs, and a peer of unknown encoding counts for one segment", () => {
   const [old, unknown] = [pair(), pair()];
   holds(old.peer, old.title, [0, 1, 2], { files: SEGMENTS.map((_, n) => file(`old ${n}`, 1)) });
   holds(unknown.peer, unknown.title, [2, 3, 4]);
-  assert.deepEqual([old.found(), unknown.found()], [Array(4).fill("none"), ["none", "held", "none", "none"]]);
+  assert.deepEqual(
+    [old.found(), unknown.found()],
+    [Array(4).fill("differs"), ["none", "held", "none", "none"]],
+  );
 });
 
 for (const [who, isReleased, shift] of [
@@ -85,6 +88,7 @@ for (const [who, isReleased, shift] of [
 test("a peer that may not upload has nothing, and one of another title is neither asked nor told", () => {
   const { peer, viewer, own, title, found } = pair();
   holds(peer, title, [0, 1]);
+  assert.equal(found()[0], "held");
   peer.input({ type: "upload-allowed", allowed: false });
   assert.deepEqual(found(), Array(4).fill("none"));
 

@@ -60,12 +60,15 @@ for (const [what, holds, expected] of [
     assert.deepEqual(await newcomer(named(segments)), expected);
   });
 
-test("a holder of another rendition or of an old encoding costs no request", async (t) => {
-  const { publish, viewer, newcomer } = await openCatalogue(t);
-  await viewer().load(FILM, publish("sd"));
-  await viewer().load(FILM, publish());
-  assert.deepEqual(await newcomer(named(publish())), { extra: 0, shared: 0 });
-});
+for (const [what, rendition, extra] of [
+  ["another rendition", "sd", 0],
+  ["an old encoding", "hd", 1],
+] as const)
+  test(`beside a holder of ${what}, the service requests no segment for it`, async (t) => {
+    const { publish, viewer, newcomer } = await openCatalogue(t);
+    await viewer().load(FILM, publish(rendition));
+    assert.deepEqual(await newcomer(named(publish())), { extra, shared: 0 });
+  });
 
 test("a viewer who has rewound a live stream requests no hashes of what its peers lack", async (t) => {
   const { publish, viewer, newcomer } = await openCatalogue(t);

@@ -30,7 +30,20 @@ test("a player's target counts in playing time, and ends at the newest live segm
     durationMs: 4000,
     targetMs: 8000,
     windowMs: 24_000,
+    latencyMs: 8000,
   });
+});
+
+test("a player preloads until somebody starts it, or it starts by itself", () => {
+  const isPreload = (state: object) =>
+    bufferTarget({ ...mediaAt(0), ...state }, { duration: 4, goal: 30 }).isPreload;
+  const states = [
+    { paused: true },
+    { paused: true, autoplay: true },
+    { paused: false },
+    { paused: true, played: { length: 1 } },
+  ];
+  assert.deepEqual(states.map(isPreload), [true, undefined, undefined, undefined]);
 });
 
 test("what playback has reached or passed is due now", () => {

@@ -27,7 +27,7 @@ async function listsItsTitle(t: TestContext, given: Restriction): Promise<boolea
     document: { hidden: given.hidden, baseURI: "https://site.example/" },
     localStorage: { getItem: (key: string) => stored.get(key), setItem: stored.set.bind(stored) },
   });
-  const options = { signal: "wss://signal.example", seedWatched: [CDN], ...given.options };
+  const options = { signal: "wss://signal.example", seedWatched: [CDN], ...given.options } as GivenOptions;
   const presence = new Presence(options, { wake() {}, explain() {} });
   const welcome = { manifests: { origins: [CDN], ignoreQuery: [], ignorePath: [] } };
   Object.assign(presence, { welcome }, given.presence);

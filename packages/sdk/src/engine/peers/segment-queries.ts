@@ -64,10 +64,10 @@ export class SegmentQueries {
     const isPending = (name: number) => now < (this.#pending.get(name) ?? -RESPONSE_MS) + RESPONSE_MS;
     const last = loaded && this.#hits.get(loaded.name);
     if (last?.whole) dropOldest(this.#isAlike.set(track, last.locator === loaded?.locator), MAX_TRACKS);
-    if (loaded && !last && !isPending(loaded.name) && hasFile(loaded))
-      return names.map((_, at) => (at < UNNAMED_SEGMENTS ? "held" : "none"));
     const isAlike = this.#isAlike.get(track);
-    if (isAlike === false) return names.map(() => "none");
+    if (isAlike === false) return names.map(() => "differs");
+    const lacksNames = isAlike === undefined && loaded && !last && !isPending(loaded.name) && hasFile(loaded);
+    if (lacksNames) return names.map((_, at) => (at < UNNAMED_SEGMENTS ? "held" : "none"));
     // Until its version is known, it can cost the origin one request at most.
     let left = isAlike ? names.length : 1;
     return names.map((name) => {

@@ -81,6 +81,7 @@ export class ServiceStream implements StreamHashes {
   readonly #declined = new Map<string, string>();
   #requestedAt = Number.NEGATIVE_INFINITY;
   #batchTimer: ReturnType<typeof setTimeout> | undefined;
+  #hasDoubted = false;
   #hasDiffered = false;
   #isClosed = false;
 
@@ -329,7 +330,7 @@ export class ServiceStream implements StreamHashes {
     if (!this.#meeting.hasCompany || !this.#report.hasNews) return;
     if (isCounted) this.#batchTimer ??= setTimeout(() => this.#sendOffers(), BATCH_MS);
     else if (isAtEdge) void this.#request(segment, false);
-    else this.#sendOffers();
+    else if (!this.#lists.error(segment.pattern)) this.#sendOffers();
   }
 
   #offer(segment: PlayedSegment, isNamed: boolean): void {
@@ -378,13 +379,25 @@ export class ServiceStream implements StreamHashes {
     const isWaiting = isWanted() && wait.listMs > 0;
     if (isWaiting) {
       const next = this.#unlistedAhead(segment, mayBeStored).map(asNamed);
-      await wait.forList(this.#request({ ...segment, next }, true));
+      await wait.forList(this.#request({ ...segment, next }, true, { isAtEdge: false }));
     } else this.#requestAhead(segment, mayBeStored);
     if (this.#listed(segment)) return;
-    if (isWaiting ? wait.listMs > 0 : this.#search.of(name) === "none") this.#decline(segment);
+    const found = this.#search.of(name);
+    if (isWaiting ? wait.listMs > 0 : found === "none" || found === "differs") this.#decline(segment);
+    if (found === "differs") this.#doubt(segment);
     // A peer may request its hashes as soon as this page has it.
     this.#offer(segment, false);
-    this.#sendOffers();
+    if (!this.#lists.error(segment.pattern)) this.#sendOffers();
+  }
+
+  /** A peer has an older encoding, or viewers get different bytes. Only the service can say, and the owner needs to know the latter. */
+  #doubt(segment: PlayedSegment): void {
+    const own = this.#check.own.of(segment);
+    if (!own || this.#hasDoubted || this.#check.passed.has(segment)) return;
+    this.#hasDoubted = true;
+    void this.#lists.request(segment.pattern, async () =>
+      this.#query({ check: { ...(await asChecked(own)), disputed: true } }),
+    );
   }
 
   #unlistedAhead(segment: PlayedSegment, mayBeStored: boolean, most = AHEAD_SEGMENTS): PlayedSegment[] {
@@ -403,7 +416,7 @@ export class ServiceStream implements StreamHashes {
     const listed = [segment, ...following(segment).slice(0, MIN_AHEAD - 1)].flatMap(
       (one) => this.#find(one) ?? [],
     );
-    void this.#request({ ...segment, next }, false, lastOf(listed));
+    void this.#request({ ...segment, next }, false, { isAtEdge: false, after: lastOf(listed) });
   }
 
   /** The service's hashes need one of this viewer's own segments to be compared with. */
@@ -451,12 +464,17 @@ export class ServiceStream implements StreamHashes {
   }
 
   /** `after`: the listed segment before those that are wanted. */
-  #request(segment: PlayedSegment, waiting: boolean, after?: FileHashes): Promise<void> | undefined {
+  #request(
+    segment: PlayedSegment,
+    waiting: boolean,
+    { isAtEdge = true, after }: { isAtEdge?: boolean; after?: FileHashes | undefined } = {},
+  ): Promise<void> | undefined {
     const queryOf = async () => {
       const own = this.#check.own.of(segment);
       const optional = this.#check.passed.has(segment);
       if (waiting) this.#offer(segment, true);
-      const check = own && { ...(await asChecked(own)), optional };
+      // Elsewhere, peers' hits show if the bytes begin to differ, and a check can cost the CDN a request.
+      const check = own && (isAtEdge || !optional) ? { ...(await asChecked(own)), optional } : undefined;
       const wanted = waiting ? [asNamed(segment), ...segment.next] : optional || check ? segment.next : [];
       const { pattern, group, isNamed } = segment;
       const follow = this.#stream.isLive && isNamed ? { track: pattern, group } : undefined;

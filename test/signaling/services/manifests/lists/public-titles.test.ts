@@ -21,8 +21,8 @@ test("a segment is public if the CDN gives a stranger each playlist that leads t
     vod(3, (n) => `hd-${n}.ts`),
   );
   site.write("channel.m3u8", mediaPlaylist(["sd-1.ts"]));
-  const verdicts = async (options: object, ...asked: readonly (readonly [string, string])[]) => {
-    const server = await runningServer(t, { ...site.sources.mapped, ...options });
+  const verdicts = async (...asked: readonly (readonly [string, string])[]) => {
+    const server = await runningServer(t, site.sources.mapped);
     const found = [];
     for (const [playlist, segment] of asked) {
       const body = JSON.stringify({
@@ -41,7 +41,6 @@ test("a segment is public if the CDN gives a stranger each playlist that leads t
   };
   assert.deepEqual(
     await verdicts(
-      {},
       ["index", "sd-1.ts"],
       ["index", "hd-1.ts"],
       ["members", "sd-1.ts"],
@@ -54,6 +53,4 @@ test("a segment is public if the CDN gives a stranger each playlist that leads t
     site.requests.filter((line) => line.includes(".ts")),
     [],
   );
-  const manifestCredentials = JSON.stringify({ [site.cdn]: { authorization: "Bearer own" } });
-  assert.deepEqual(await verdicts({ manifestCredentials }, ["index", "sd-1.ts"]), [null]);
 });

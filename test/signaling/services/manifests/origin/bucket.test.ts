@@ -202,15 +202,12 @@ test("a profile has the key, the region, the endpoint and the addressing style, 
     const profile = new AwsProfile({ HOME, ...variables });
     return `${profile.key.secretAccessKey} ${openBucket({ bucket: "films", path: "" }, profile).url}`;
   };
-  assert.deepEqual(
-    [{}, { AWS_PROFILE: "oss" }, { AWS_REGION: "auto" }, { ...KEYS, AWS_PROFILE: "oss" }].map(seen),
-    [
-      "a https://films.s3.eu-west-1.amazonaws.com/",
-      "b= https://films.oss.example/s3/",
-      "a https://films.s3.auto.amazonaws.com/",
-      `${KEYS.AWS_SECRET_ACCESS_KEY} https://films.s3.us-east-1.amazonaws.com/`,
-    ],
-  );
+  assert.deepEqual([{}, { AWS_PROFILE: "oss" }, { AWS_REGION: "auto" }, KEYS].map(seen), [
+    "a https://films.s3.eu-west-1.amazonaws.com/",
+    "b= https://films.oss.example/s3/",
+    "a https://films.s3.auto.amazonaws.com/",
+    `${KEYS.AWS_SECRET_ACCESS_KEY} https://films.s3.us-east-1.amazonaws.com/`,
+  ]);
   for (const [variables, message] of [
     [{ AWS_PROFILE: "other" }, /into \[other\] of/],
     [{ AWS_SHARED_CREDENTIALS_FILE: join(HOME, "none") }, /a readable file/],

@@ -7,15 +7,15 @@ import type { NamedRequest } from "./segment-request.ts";
 
 /**
  * Whether a stranger finds a VOD segment by its playlist, for a page's option `seedWatched`. The playlists are read from the
- * origin, never from an origin map. Undefined if that is unknown, as it is for a service that has a login of its own.
+ * origin, never from an origin map. Undefined if that is unknown, as it is where tokens are required: the service may have a login then.
  */
 export async function isPublic(
   { playlist, viewer, segment }: Pick<NamedRequest, "playlist" | "viewer"> & { readonly segment: Section },
   caller: Caller,
   parts: CommonParts & { readonly positions: PlaylistPositions },
 ): Promise<boolean | undefined> {
-  const { positions, origins, options, credentials } = parts;
-  if (options.manifestRequireToken || credentials?.hasHeaders) return undefined;
+  const { positions, origins, options } = parts;
+  if (options.manifestRequireToken) return undefined;
   if (origins.read(playlist.href).type !== "allowed") return undefined;
   const playhead = { playlist, viewer, segment: segment.url, offset: segment.range?.offset };
   const found = await positions.find(playhead, { ...caller, session: undefined });

@@ -40,10 +40,6 @@ export class Credentials implements Service {
     ].flatMap((file) => (file.path === undefined ? [] : services.add(new WatchedFile({ ...file, logger }))));
   }
 
-  get hasHeaders(): boolean {
-    return this.#byOrigin.size > 0;
-  }
-
   get(origin: string): Readonly<Record<string, string>> | undefined {
     return this.#byOrigin.get(findOrigin([...this.#byOrigin.keys()], origin) ?? "");
   }
