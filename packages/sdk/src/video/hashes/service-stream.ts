@@ -384,18 +384,18 @@ export class ServiceStream implements StreamHashes {
     if (this.#listed(segment)) return;
     const found = this.#search.of(name);
     if (isWaiting ? wait.listMs > 0 : found === "none" || found === "differs") this.#decline(segment);
-    if (found === "differs") this.#doubt(segment);
+    if (found === "differs" && wait.listMs > 0) await wait.forList(this.#doubt(segment));
     // A peer may request its hashes as soon as this page has it.
     this.#offer(segment, false);
     if (!this.#lists.error(segment.pattern)) this.#sendOffers();
   }
 
   /** A peer has an older encoding, or viewers get different bytes. Only the service can say, and the owner needs to know the latter. */
-  #doubt(segment: PlayedSegment): void {
+  #doubt(segment: PlayedSegment): Promise<void> | undefined {
     const own = this.#check.own.of(segment);
-    if (!own || this.#hasDoubted || this.#check.passed.has(segment)) return;
+    if (!own || this.#hasDoubted || this.#check.passed.has(segment)) return undefined;
     this.#hasDoubted = true;
-    void this.#lists.request(segment.pattern, async () =>
+    return this.#lists.request(segment.pattern, async () =>
       this.#query({ check: { ...(await asChecked(own)), disputed: true } }),
     );
   }
@@ -404,14 +404,17 @@ export class ServiceStream implements StreamHashes {
     const isAvailable = (one: PlayedSegment) =>
       this.#search.of(this.#nameOf(one)) === "held" || (mayBeStored && this.#stored.index.has(one));
     // Live hashes expire sooner.
-    const ahead = following(segment).slice(0, this.isLive ? MIN_AHEAD : most);
+    const ahead = following(segment).slice(0, this.isLive ? Math.min(most, MIN_AHEAD) : most);
     return ahead.filter((one) => isAvailable(one) && !this.#find(one));
   }
 
   #requestAhead(segment: PlayedSegment, mayBeStored = false): void {
-    const mayList = this.#check.passed.has(segment) || this.#check.own.of(segment);
-    if (!mayList || this.#lists.loading(segment.pattern)) return;
-    if (this.#unlistedAhead(segment, mayBeStored, MIN_AHEAD).length === 0) return;
+    // The check needs the latest own segment, and another one from the origin would replace that.
+    const soon = this.#check.passed.has(segment)
+      ? MIN_AHEAD
+      : Number(this.#check.own.of(segment)?.segment === segment);
+    if (this.#lists.loading(segment.pattern) || this.#unlistedAhead(segment, mayBeStored, soon).length === 0)
+      return;
     const next = this.#unlistedAhead(segment, mayBeStored).map(asNamed);
     const listed = [segment, ...following(segment).slice(0, MIN_AHEAD - 1)].flatMap(
       (one) => this.#find(one) ?? [],
