@@ -2,6 +2,7 @@ import { dropOldest } from "../../base/drop-oldest.ts";
 import { second } from "../../base/time.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import type { OnPeers, TrackQuery } from "../../engine/io.ts";
+import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
 import { deferred } from "../../platform/timers.ts";
 import { fileLocator, nameHash } from "../../protocol/knowledge.ts";
 import type { HashesWait } from "./wait.ts";
@@ -13,6 +14,11 @@ export const MIN_AHEAD = 2;
 /** Long enough for a peer that is being dialled. */
 export const RESPONSE_WAIT_MS = second;
 const MAX_TRACKS = 8;
+
+/** False for a segment that is due so soon that it would come from the origin, even with its hashes. */
+export function hasTime(dueInMs: number): boolean {
+  return segmentBudgetMs({ dueInMs }) >= second / 2;
+}
 
 /** What peers call a segment. `key`: its canonical URL, with its byte range. Viewers may have it from different CDNs. */
 export function segmentName(key: string): number {

@@ -31,7 +31,7 @@ import { ListedSegments, shownPath } from "./listed-segments.ts";
 import { LoadedReport } from "./loaded-report.ts";
 import { Meeting } from "./meeting.ts";
 import { asChecked, type OwnSegment } from "./own-segments.ts";
-import { AHEAD_SEGMENTS, MIN_AHEAD, PeerSearch, segmentName } from "./peer-search.ts";
+import { AHEAD_SEGMENTS, hasTime, MIN_AHEAD, PeerSearch, segmentName } from "./peer-search.ts";
 import { Playhead } from "./playhead.ts";
 import { SegmentLists } from "./segment-lists.ts";
 import { StoredTitle } from "./stored-title.ts";
@@ -213,7 +213,8 @@ export class ServiceStream implements StreamHashes {
 
   #play(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
     const { segment, isRestart } = this.#playhead.play(url, range, playback);
-    pageNotes().serviced = { url, playback };
+    // For the advice's probe. With an origin map it would cost the CDN a request, and a VOD peer's first hit shows the same.
+    if (this.isLive || !this.#stream.service.mapped) pageNotes().serviced = { url, playback };
     if (isRestart) this.#segments.forget();
     if (segment.isNamed && !this.#isClosed) this.#meeting.played(segment.track);
     return segment;
@@ -316,7 +317,7 @@ export class ServiceStream implements StreamHashes {
     if (this.#isClosed) return;
     this.#search.loaded(segment.group, this.#nameOf(segment), file);
     const isAtEdge = this.#isAtEdge(playback);
-    if (!isAtEdge && !isCounted) this.#requestAhead(segment);
+    if (!isAtEdge && !isCounted) this.#requestAhead(segment, playback);
     const isOnDisk = await this.#stored.keep(segment, {
       file,
       headers,
@@ -373,14 +374,16 @@ export class ServiceStream implements StreamHashes {
     const name = this.#nameOf(segment);
     if (mayBeStored || this.#listed(segment)) this.#search.loading(segment.group, name);
     else await this.#search.wait(segment.group, name, wait);
-    const isWanted = () => !this.#listed(segment) && (mayBeStored || this.#search.of(name) === "held");
+    const isWanted = () =>
+      !this.#listed(segment) &&
+      (mayBeStored || (this.#search.of(name) === "held" && hasTime(wait.request.playback.dueInMs)));
     if (isWanted() && !(await this.#mayList(segment, wait))) return;
     if (isWanted()) await wait.forList(this.#lists.loading(segment.pattern));
     const isWaiting = isWanted() && wait.listMs > 0;
     if (isWaiting) {
       const next = this.#unlistedAhead(segment, mayBeStored).map(asNamed);
       await wait.forList(this.#request({ ...segment, next }, true, { isAtEdge: false }));
-    } else this.#requestAhead(segment, mayBeStored);
+    } else this.#requestAhead(segment, wait.request.playback, mayBeStored);
     if (this.#listed(segment)) return;
     const found = this.#search.of(name);
     if (isWaiting ? wait.listMs > 0 : found === "none" || found === "differs") this.#decline(segment);
@@ -408,7 +411,8 @@ export class ServiceStream implements StreamHashes {
     return ahead.filter((one) => isAvailable(one) && !this.#find(one));
   }
 
-  #requestAhead(segment: PlayedSegment, mayBeStored = false): void {
+  #requestAhead(segment: PlayedSegment, playback: Playback | undefined, mayBeStored = false): void {
+    if (playback?.durationMs && !hasTime(playback.dueInMs + playback.durationMs)) return;
     // The check needs the latest own segment, and another one from the origin would replace that.
     const soon = this.#check.passed.has(segment)
       ? MIN_AHEAD
