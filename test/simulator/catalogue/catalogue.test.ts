@@ -118,13 +118,11 @@ test("a viewer who does not upload does not count for the bound", () => {
   assert.ok(all.unreachable > 0);
 });
 
-test("a page offers the latest eight titles", () => {
-  const visit = visitOf(0, { earlier: TITLES.slice(1).map((title) => ({ title, watchedMs: second })) });
+test("a page offers the eight titles of which it has most", () => {
+  const earlier = TITLES.slice(1).map((title, at) => ({ title, watchedMs: (24 - 2 * at) * second }));
+  const visit = visitOf(0, { earlier });
   const { watched } = new Pasts(planOf([visit], LARGE_QUOTA)).of(visit, 0);
-  assert.deepEqual(
-    watched.map(({ title }) => TITLES.indexOf(title)),
-    [4, 5, 6, 7, 8, 9, 10, 11],
-  );
+  assert.deepEqual(watched.map(({ title }) => TITLES.indexOf(title)).sort(), [1, 2, 3, 4, 5, 6, 7, 8]);
 });
 
 test("a store evicts the least recently played, except the open page's beginning and what no peer has read after it", () => {

@@ -12,7 +12,7 @@ export interface PageNotes {
   /** The playlist, or else the folder, of the latest title that was excluded. */
   excluded?: string;
   /** The latest segment that the manifest service may be told of. No other is named to it. */
-  serviced?: PageNotes["segment"];
+  serviced?: PageNotes["segment"] & { readonly isMapped?: boolean | undefined };
   /** The first segments of a playlist. After a refusal the engine backs off, so the advice's probe takes them to the service. */
   opening?: Pick<SegmentQuery, "title" | "first"> & { readonly playlist: string };
   /** The first large file that has stayed with the origin because of its request or response. */

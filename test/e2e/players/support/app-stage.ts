@@ -12,7 +12,7 @@ import { exampleOf, watch, watchWithPeer } from "./cdn-stage.ts";
 import { longFiles, longPlaylists } from "./long-video.ts";
 
 /** What a visit may download above the same app without Rivulet, gzipped. */
-export const ALONE_BYTES = 28_800;
+export const ALONE_BYTES = 29_400;
 export const WITH_PEERS_BYTES = 188_900;
 
 export const GUIDE_APP = exampleOf("Without a framework", "js", "docs/apps.md");

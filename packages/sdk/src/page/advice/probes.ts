@@ -1,3 +1,4 @@
+import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { pageNotes } from "../../client/page-notes.ts";
@@ -68,13 +69,14 @@ export class Probes {
     const { segment: latest, serviced: segment, opening } = pageNotes();
     if (!segment || segment.playback?.playlist !== latest?.playback?.playlist) return undefined;
     return this.#once(`service ${round}`, async () => {
-      const { url, playback } = segment;
-      // Without `connected`, the service downloads nothing for it.
-      const wanted = [{ ...playback?.segments?.[0], url }];
+      const { url, playback, isMapped } = segment;
       const playlist = playlistOrFolder(url, playback);
       const { title, first } = opening?.playlist === playlist ? opening : {};
       const live = playback?.live;
-      const query: SegmentQuery = { viewer, title, live, waiting: true, first, wanted, loaded: [] };
+      // Neither costs the CDN a request: a map compares the viewer's bytes, and a download takes `connected`.
+      const check = isMapped && !live ? lastOf(first ?? []) : undefined;
+      const wanted = isMapped && !live ? [] : [{ ...playback?.segments?.[0], url }];
+      const query: SegmentQuery = { viewer, title, live, waiting: true, first, check, wanted, loaded: [] };
       const bearer = authHeaders && (typeof token === "function" ? await token() : token);
       const response = await request(serviceUrl(signal, "/segments", { playlist }), {
         method: "POST",

@@ -213,8 +213,7 @@ export class ServiceStream implements StreamHashes {
 
   #play(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
     const { segment, isRestart } = this.#playhead.play(url, range, playback);
-    // For the advice's probe. With an origin map it would cost the CDN a request, and a VOD peer's first hit shows the same.
-    if (this.isLive || !this.#stream.service.mapped) pageNotes().serviced = { url, playback };
+    pageNotes().serviced = { url, playback, isMapped: this.#stream.service.mapped };
     if (isRestart) this.#segments.forget();
     if (segment.isNamed && !this.#isClosed) this.#meeting.played(segment.track);
     return segment;
@@ -365,7 +364,8 @@ export class ServiceStream implements StreamHashes {
       segment.group,
       queried.map((one) => this.#nameOf(one)),
     );
-    await (isAtEdge ? this.#listAtEdge(segment, wait) : this.#listHeld(segment, wait, mayBeStored));
+    if (isAtEdge) await this.#listAtEdge(segment, wait);
+    else await this.#listHeld(segment, wait, mayBeStored || this.#stored.index.isIncomplete);
     return this.#listed(segment);
   }
 

@@ -154,8 +154,14 @@ export class TitleIndex {
     });
   }
 
+  /** Whether the store may have a segment. */
   has(segment: SegmentAddress): boolean {
-    return this.#entries.has(this.#keyOf(segment));
+    return this.#entries.has(this.#keyOf(segment)) || this.isIncomplete;
+  }
+
+  /** 0.3.0 has stored segments, and kept no index. */
+  get isIncomplete(): boolean {
+    return !Number.isNaN(this.#releasedUntil);
   }
 
   /** The origin has replaced the title. */

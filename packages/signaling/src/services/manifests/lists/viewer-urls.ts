@@ -50,12 +50,12 @@ export class ViewerUrls {
    * `listed`: the response's segments.
    */
   advise(request: NamedRequest, address: string, listed: readonly ListedSegment[]): string | undefined {
-    const { live, waiting, wanted } = request;
+    const { live, waiting, wanted, check } = request;
     const viewer = viewerOf(request, address);
     this.#note(request, viewer, loadedBy(request, listed));
     // An origin map has hashes for any query. Live viewers also need one name, for pushes and to divide the origin's segments.
     const flags = live || (waiting && listed.length === 0) ? this.#flags.get(viewer) : undefined;
-    const host = wanted[0]?.url.origin;
+    const host = (wanted[0] ?? check)?.url.origin;
     if (!flags || !host) return undefined;
     const { why, fix } = urlsDiffer(flags);
     this.#parts.problems.report(`urls ${host} ${flags}`, `${quoted(host)}: ${why} ${fix}`);
