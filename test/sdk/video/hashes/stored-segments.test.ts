@@ -102,7 +102,9 @@ fullTest("a page offers only the stored renditions that the origin gives its own
   assert.doesNotMatch(JSON.stringify([...index.segments]), /subscriber/);
 
   const guest = open();
-  await guest.load(FILM, signed(sd.slice(0, 1), "guest"));
+  const own = signed(sd, "guest");
+  const segments = own.map(({ path }) => ({ url: origin.url + path }));
+  await guest.load(FILM, [{ ...(own[0] as TestSegment), segments }]);
   origin.faults.set("/film/seg-1-v2.ts", { status: 403 });
   const playback = { dueInMs: 60_000, playlist: origin.url + FILM };
   assert.equal((await guest.rivulet.fetch("/film/seg-1-v2.ts?token=guest", { playback })).status, 403);

@@ -5,6 +5,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import type { Environment } from "#sdk/client/environment.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
 import { hashUrl } from "#sdk/client/segments/stored/index-entry.ts";
+import { placeOf } from "#sdk/content/segment-query.ts";
 import type { Announcement } from "#sdk/engine/io.ts";
 import { sha256 } from "#sdk/platform/crypto.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
@@ -88,7 +89,8 @@ fullTest(
       const key = `${origin.url}/film/seg-${n}.ts`;
       const urlHash = await hashUrl({ url: key, range: undefined }, sha256);
       const file = { ...sample?.file, root: await sha256(Buffer.from(key)) };
-      await index.put({ ...sample, key, urlHash, file, loadedAt: Date.now() - 1 } as IndexedSegment);
+      const entry = { ...sample, key, urlHash, file, place: placeOf(key), loadedAt: Date.now() - 1 };
+      await index.put(entry as IndexedSegment);
     }
     for (const [key, entry] of index.segments)
       if (/seg-[4-7]\./.test(key)) await index.put({ ...entry, loadedAt: Date.now() });
@@ -96,7 +98,7 @@ fullTest(
     await waitFor(() => again.swarms.size > 0);
     const bob = viewer();
     await bob.load(FILM, segments.slice(0, 2));
-    await waitFor(() => again.serviceRequests().length > 0 && bob.rivulet.stats.peers.length > 0);
+    await waitFor(() => again.serviceRequests().length >= 4 && bob.rivulet.stats.peers.length > 0);
     await bob.play(FILM, segments.slice(2));
     assert.ok(bob.rivulet.stats.peerBytes >= 5 * SEGMENT_BYTES, `${bob.rivulet.stats.peerBytes}`);
   },

@@ -138,9 +138,6 @@ async function report(
 ): Promise<void> {
   const service = parts.offer.info;
   if (!service || service.mapped) return;
-  const loaded = new LoadedReport();
-  // Once the first ones have saved bytes, it hashes the others without a report.
-  for (const { place } of segments.slice(0, MAX_LOADED_FILES)) loaded.offers(place);
   const lists = new parts.SegmentLists({
     ...parts,
     playlist,
@@ -148,12 +145,11 @@ async function report(
     onList: async () => undefined,
     onShift: () => undefined,
   });
-  await lists.request("", async () => ({
-    viewer: parts.peer,
-    live: false,
-    connected: true,
-    wanted: [],
-    loaded: loaded.take(),
-  }));
+  const query = { viewer: parts.peer, live: false, connected: true, wanted: [] };
+  for (let at = 0; at < segments.length; at += MAX_LOADED_FILES) {
+    const loaded = new LoadedReport();
+    for (const { place } of segments.slice(at, at + MAX_LOADED_FILES)) loaded.offers(place);
+    await lists.request("", async () => ({ ...query, loaded: loaded.take() }));
+  }
   lists.close();
 }
