@@ -12,6 +12,10 @@ interface Key {
 }
 
 const KEY_VARIABLES = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"];
+const ENDPOINT_VARIABLES = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
+
+/** The first of these variables that is set. */
+type Read = (...names: string[]) => string | undefined;
 
 /**
  * The settings of the AWS command line: its variables, or else a profile in its two files. Where they leave the endpoint or the key
@@ -30,24 +34,11 @@ export class AwsProfile {
 
   /** @throws RivuletError `bad-option`. */
   constructor(variables: Variables) {
-    const read = (...names: string[]) => names.map((name) => variables[name]?.trim()).find(Boolean);
-    const name = read("AWS_PROFILE", "AWS_DEFAULT_PROFILE") ?? "default";
-    if (name !== (read("AWS_DEFAULT_PROFILE") ?? name))
-      throw badOption("AWS_PROFILE and AWS_DEFAULT_PROFILE name different profiles. Unset one of them.");
+    const read: Read = (...names) => names.map((name) => variables[name]?.trim()).find(Boolean);
+    const name = profileName(read);
     const given = KEY_VARIABLES.map((variable) => read(variable));
     const hasVariables = Boolean(given[0] || given[1]);
-    const endpoint = read("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-    const home = read("HOME", "USERPROFILE");
-    const fileOf = (variable: string, file: string): AwsFile => {
-      const path = read(variable)?.replace(/^~(?=\/)/, home ?? "~") ?? (home && join(home, ".aws", file));
-      // With a key in the variables, a service needs no home folder, and may be kept out of it.
-      const isOptional = hasVariables && (endpoint || !read(variable));
-      return { path, text: isOptional ? ifValid(() => readAwsFile(path)) : readAwsFile(path) };
-    };
-    const credentials = fileOf("AWS_SHARED_CREDENTIALS_FILE", "credentials");
-    const config = fileOf("AWS_CONFIG_FILE", "config");
-    if (config.text === undefined && read("AWS_CONFIG_FILE") && !endpoint)
-      throw badOption("AWS_CONFIG_FILE names no file. Correct it, or unset it.");
+    const { credentials, config } = filesOf(read, hasVariables);
     const inConfig = name === "default" ? [name, `profile ${name}`] : [`profile ${name}`];
     const [own, configured] = [profileIn(credentials, [name]), profileIn(config, inConfig)];
     const profile = new Map([...configured, ...own]);
@@ -68,24 +59,15 @@ export class AwsProfile {
     this.#key = hasVariables
       ? keyOf(given, "AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN")
       : this.#keyIn(keys.text ?? "");
-    this.region =
-      read("AWS_REGION", "AWS_DEFAULT_REGION") ??
-      (hasVariables ? undefined : profile.get("region")) ??
-      "us-east-1";
-    this.endpoint = endpoint ?? endpointOf(name, profile, config);
-    if (hasVariables && this.endpoint !== endpoint)
+    this.region = regionOf(read, hasVariables ? undefined : profile);
+    this.endpoint = read(...ENDPOINT_VARIABLES) ?? endpointOf(name, profile, config);
+    if (hasVariables && this.endpoint !== read(...ENDPOINT_VARIABLES))
       throw badOption(
         `The key is in AWS_ACCESS_KEY_ID, but the endpoint is in the profile ${name}. Set AWS_ENDPOINT_URL to the key's storage.`,
       );
-    const isIgnored =
-      read("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS") ?? profile.get("ignore_configured_endpoint_urls");
-    if (this.endpoint && isIgnored?.toLowerCase() === "true")
+    if (this.endpoint && ignoresEndpoints(read, profile))
       throw badOption("An endpoint is set, and ignore_configured_endpoint_urls too. Remove one of them.");
-    this.addressingStyle = profile.get("s3.addressing_style") ?? "auto";
-    if (!/^[\w-]+$/.test(this.region))
-      throw badOption("AWS_REGION, or the profile's region, must be a region's name, such as eu-central-1.");
-    if (!["auto", "path", "virtual"].includes(this.addressingStyle))
-      throw badOption("addressing_style in the AWS config file must be auto, path or virtual.");
+    this.addressingStyle = addressingStyleOf(profile);
   }
 
   get key(): Key {
@@ -111,6 +93,48 @@ interface AwsFile {
   readonly path: string | undefined;
   /** Undefined if it does not exist. */
   readonly text: string | undefined;
+}
+
+function profileName(read: Read): string {
+  const name = read("AWS_PROFILE", "AWS_DEFAULT_PROFILE") ?? "default";
+  if (name !== (read("AWS_DEFAULT_PROFILE") ?? name))
+    throw badOption("AWS_PROFILE and AWS_DEFAULT_PROFILE name different profiles. Unset one of them.");
+  return name;
+}
+
+/** `hasKey`: the variables have it. A service then needs no home folder, and may be kept out of it. */
+function filesOf(read: Read, hasKey: boolean): Record<"credentials" | "config", AwsFile> {
+  const endpoint = read(...ENDPOINT_VARIABLES);
+  const home = read("HOME", "USERPROFILE");
+  const fileOf = (variable: string, file: string): AwsFile => {
+    const path = read(variable)?.replace(/^~(?=\/)/, home ?? "~") ?? (home && join(home, ".aws", file));
+    const isOptional = hasKey && (endpoint || !read(variable));
+    return { path, text: isOptional ? ifValid(() => readAwsFile(path)) : readAwsFile(path) };
+  };
+  const credentials = fileOf("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+  const config = fileOf("AWS_CONFIG_FILE", "config");
+  if (config.text === undefined && read("AWS_CONFIG_FILE") && !endpoint)
+    throw badOption("AWS_CONFIG_FILE names no file. Correct it, or unset it.");
+  return { credentials, config };
+}
+
+function regionOf(read: Read, profile: AwsSection | undefined): string {
+  const region = read("AWS_REGION", "AWS_DEFAULT_REGION") ?? profile?.get("region") ?? "us-east-1";
+  if (!/^[\w-]+$/.test(region))
+    throw badOption("AWS_REGION, or the profile's region, must be a region's name, such as eu-central-1.");
+  return region;
+}
+
+function addressingStyleOf(profile: AwsSection): string {
+  const style = profile.get("s3.addressing_style") ?? "auto";
+  if (!["auto", "path", "virtual"].includes(style))
+    throw badOption("addressing_style in the AWS config file must be auto, path or virtual.");
+  return style;
+}
+
+function ignoresEndpoints(read: Read, profile: AwsSection): boolean {
+  const value = read("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS") ?? profile.get("ignore_configured_endpoint_urls");
+  return value?.toLowerCase() === "true";
 }
 
 /** The settings under all of these headings. AWS's tools disagree on which of two counts. */
