@@ -93,7 +93,7 @@ for (const [name, reloads] of [
     await watchAlone(stage, alice);
     if (name.endsWith("Chromium")) await clearHttpCache(alice);
     if (reloads) await alice.page.reload();
-    await stage.play(alice, [LONG]);
+    await stage.request(alice, LONG, undefined, LONG + 1);
     await assertSaved(stage);
   });
 

@@ -30,7 +30,7 @@ async function twoViewers(t: TestContext, cacheControl?: string) {
 fullTest(
   "a segment is one record, and is not downloaded again after a seek or a reload, with or without a peer",
   async (t) => {
-    const { alice, bob, play, playFromPeers, downloads, visit, join } = await twoViewers(t);
+    const { alice, bob, play, playFromPeers, request, downloads, visit, join } = await twoViewers(t);
     assert.ok((await records(bob)).every((key) => key.startsWith(SEGMENT)));
     for (const viewer of [alice, bob]) await play(viewer, [0, ...SHARED], 0);
     await alice.page.close();
@@ -42,7 +42,7 @@ fullTest(
     assert.deepEqual([downloads(), (await stats(bob)).storeBytes], [[], SHARED.length * SIZE]);
 
     await bob.page.reload();
-    await play(bob, [0], 0);
+    await request(bob, 0, 0, 1);
     const carol = await visit();
     await join(carol);
     await playFromPeers(carol, SHARED);

@@ -91,12 +91,11 @@ function patternsOf(url: string): { readonly pattern: string; readonly digits: s
 /** The same for each two of them. */
 function pairsOf(url: string): { readonly pattern: string; readonly digits: readonly string[] }[] {
   const numbers = numbersOf(url, MAX_PAIRED);
-  return numbers.flatMap((last, at) =>
-    numbers.slice(0, at).map((first) => ({
-      pattern: starred(starred(url, last), first),
-      digits: [first[0], last[0]],
-    })),
-  );
+  const pairs = [];
+  for (const [at, last] of numbers.entries())
+    for (const first of numbers.slice(0, at))
+      pairs.push({ pattern: starred(starred(url, last), first), digits: [first[0], last[0]] });
+  return pairs;
 }
 
 function numbersOf(url: string, most: number): RegExpExecArray[] {

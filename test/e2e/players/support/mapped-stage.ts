@@ -43,9 +43,13 @@ export async function openMappedStage(
   if (!isSameOrigin) t.after(() => cdn.close());
   const server = await runningServer(t, { originMap: [`${cdn.url}/video/=${folder}`] });
 
-  /** The page's global `signature` is the URL's query. Resolves with the body's hash, or with an error's status. */
-  function request({ page }: Viewer, number: number, dueInMs = 60_000): Promise<unknown> {
-    const playback = JSON.stringify({ dueInMs, playlist: `${cdn.url}/video/index.m3u8` });
+  /**
+   * The page's global `signature` is the URL's query. Resolves with the body's hash, or with an error's status.
+   * @param next the segment after it in the playlist. A page needs two to know their track.
+   */
+  function request({ page }: Viewer, number: number, dueInMs = 60_000, next?: number): Promise<unknown> {
+    const segments = next && [number, next].map((one) => ({ url: `${cdn.url}/video/${one}.ts` }));
+    const playback = JSON.stringify({ dueInMs, playlist: `${cdn.url}/video/index.m3u8`, segments });
     return page.evaluate(`Rivulet.current
       .fetch("${cdn.url}/video/${number}.ts" + (globalThis.signature ?? ""), { playback: ${playback} })
       .then(async (response) => {

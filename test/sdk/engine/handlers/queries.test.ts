@@ -109,15 +109,33 @@ test("a peer that may not upload has nothing, and one of another title is neithe
   assert.deepEqual(told, [{ type: "hits", handle: 0, request: 1, hits: [] }]);
 });
 
-test("a silent peer is waited for only half a second", () => {
+test("a peer whose page has a backlog is waited for, until that ends", () => {
+  const { peer, title, found } = pair();
+  const backlog = (hasBacklog: boolean) =>
+    peer.input({ type: "segment-backlog", content: title.content, hasBacklog });
+  backlog(true);
+  assert.deepEqual(found(), Array(4).fill("loading"));
+  holds(peer, title, [0, 1]);
+  assert.deepEqual(found(), ["held", "loading", "loading", "loading"]);
+  backlog(false);
+  assert.deepEqual(found(), ["held", "none", "none", "none"]);
+});
+
+test("a silent peer is waited for once, for three seconds", () => {
   const { viewer, own } = pair();
   const { content } = own;
-  const ask = () =>
+  const ask = (name: number) =>
     of(
-      viewer.input({ type: "track-query", content, query: { track: "video", names: [1], loading: [] } }),
+      viewer.input({ type: "track-query", content, query: { track: "video", names: [name], loading: [] } }),
       "event",
     ).flatMap(({ event }) => (event.type === "availability" ? event.segments : []));
-  assert.deepEqual(ask(), [[1, "unknown"]]);
-  viewer.wait(500);
-  assert.deepEqual(ask(), [[1, "none"]]);
+  assert.deepEqual(ask(1), [[1, "unknown"]]);
+  viewer.wait(3000);
+  assert.deepEqual(
+    [...ask(1), ...ask(2)],
+    [
+      [1, "none"],
+      [2, "none"],
+    ],
+  );
 });

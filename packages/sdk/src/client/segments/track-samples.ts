@@ -14,7 +14,10 @@ export class TrackSamples {
   readonly #titles = new Map<string | undefined, { names: TrackNames; samples: Map<string, Sample> }>();
 
   get all(): Map<string, Sample> {
-    return new Map([...this.#titles.values()].flatMap(({ samples }) => [...samples]));
+    const all = new Map<string, Sample>();
+    for (const { samples } of this.#titles.values())
+      for (const [name, sample] of samples) all.set(name, sample);
+    return all;
   }
 
   add(url: string, playback: Playback | undefined): void {

@@ -3,8 +3,8 @@ import { second } from "../../base/time.ts";
 import type { Hit, HitsFrame, QueryFrame } from "../../protocol/frames/query.ts";
 import type { OnPeers, TrackQuery } from "../io.ts";
 
-/** A peer that takes longer to respond counts as having nothing. */
-const RESPONSE_MS = second / 2;
+/** A peer that takes longer to respond counts as having nothing, until it responds. An old TV can be busy for seconds. */
+const RESPONSE_MS = 3 * second;
 /** A peer that gives no names is expected to have so many segments after one that it has. */
 const UNNAMED_SEGMENTS = 2;
 const MAX_TRACKS = 32;
@@ -17,8 +17,10 @@ export class SegmentQueries {
   theirs: QueryFrame = { type: "query", ...HEADER, names: [] };
   #sentHits = "0";
   #ours: QueryFrame = this.theirs;
-  /** When each of its names was first sent, until the peer has responded for it. */
-  #pending = new Map<number, number>();
+  /** Those of its names for which the peer has not responded. */
+  #pending = new Set<number>();
+  /** When the first query after the peer's last response was sent. */
+  #askedAt: number | undefined;
   #hits = new Map<number, Hit>();
   /** By track: whether the peer had our bytes when we last had the same name. Another encoding has the same names. */
   readonly #isAlike = new Map<string, boolean>();
@@ -31,8 +33,8 @@ export class SegmentQueries {
   ask(names: readonly number[], now: number): QueryFrame | undefined {
     const before = this.#ours.names;
     if (names.length === before.length && names.every((name, at) => name === before[at])) return undefined;
-    const unanswered = names.filter((name) => this.#pending.has(name) || !before.includes(name));
-    this.#pending = new Map(unanswered.map((name) => [name, this.#pending.get(name) ?? now]));
+    this.#pending = new Set(names.filter((name) => this.#pending.has(name) || !before.includes(name)));
+    this.#askedAt ??= now;
     this.#ours = { ...this.#ours, request: (this.#ours.request + 1) >>> 0, names };
     return this.#ours;
   }
@@ -48,7 +50,9 @@ export class SegmentQueries {
 
   receive({ request, hits }: HitsFrame): void {
     this.#hits = new Map(hits.map((hit) => [hit.name, hit]));
-    if (request === this.#ours.request) this.#pending.clear();
+    if (request !== this.#ours.request) return;
+    this.#pending.clear();
+    this.#askedAt = undefined;
   }
 
   /**
@@ -61,7 +65,7 @@ export class SegmentQueries {
     now: number,
     hasFile: (file: NonNullable<TrackQuery["loaded"]>) => boolean,
   ): OnPeers[] {
-    const isPending = (name: number) => now < (this.#pending.get(name) ?? -RESPONSE_MS) + RESPONSE_MS;
+    const isPending = (name: number) => this.#pending.has(name) && now < (this.#askedAt ?? now) + RESPONSE_MS;
     const last = loaded && this.#hits.get(loaded.name);
     if (last?.whole) dropOldest(this.#isAlike.set(track, last.locator === loaded?.locator), MAX_TRACKS);
     const isAlike = this.#isAlike.get(track);
@@ -73,7 +77,8 @@ export class SegmentQueries {
     return names.map((name) => {
       const hit = this.#hits.get(name);
       if (hit?.whole) return left-- > 0 ? "held" : "none";
-      if (hit && isAlike) return "loading";
+      // A peer with a backlog may have yet to show its version.
+      if (hit && (isAlike || !loaded || last)) return "loading";
       return isPending(name) ? "unknown" : this.theirs.names.includes(name) ? "wanted" : "none";
     });
   }

@@ -32,7 +32,7 @@ export interface Hit {
   readonly name: number;
   /** See `fileLocator`. 0 unless it is whole. */
   readonly locator: number;
-  /** False while the sender's player is loading it. */
+  /** False while the sender's player is loading it, or its page may yet find it on disk. */
   readonly whole: boolean;
 }
 

@@ -11,8 +11,8 @@ import type { HashesWait } from "./wait.ts";
 export const AHEAD_SEGMENTS = 4;
 /** With fewer listed segments ahead of the player, the next ones are requested. */
 export const MIN_AHEAD = 2;
-/** Long enough for a peer that is being dialled. */
-export const RESPONSE_WAIT_MS = second;
+/** Long enough for a peer that is being dialled, or busy. Only a buffer above its floor allows as much. */
+export const RESPONSE_WAIT_MS = 3 * second;
 const MAX_TRACKS = 8;
 
 /** False for a segment that is due so soon that it would come from the origin, even with its hashes. */

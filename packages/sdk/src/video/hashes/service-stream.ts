@@ -26,6 +26,7 @@ import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { sleep } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+import { Backlog } from "./backlog.ts";
 import { HashCheck } from "./hash-check.ts";
 import { ListedSegments, shownPath } from "./listed-segments.ts";
 import { LoadedReport } from "./loaded-report.ts";
@@ -75,6 +76,11 @@ export class ServiceStream implements StreamHashes {
   readonly #report = new LoadedReport();
   readonly #check: HashCheck;
   readonly #stored: StoredTitle;
+  readonly #backlog = new Backlog((hasBacklog) =>
+    this.#withOpen((open) =>
+      open.input({ type: "segment-backlog", content: open.manifest.content, hasBacklog }),
+    ),
+  );
   /** The groups that have had only segments too small for peers, as audio parts are. */
   readonly #isSmall = new Map<string, boolean>();
   /** By group, the last segment that no peer had, or that the service had no hashes for. */
@@ -141,7 +147,11 @@ export class ServiceStream implements StreamHashes {
     return response ?? (reuse?.by === "revalidation" ? this.#revalidate(wait.request) : undefined);
   }
 
-  async keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
+  keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
+    return loaded.ageMs === undefined ? this.#keep(loaded) : this.#backlog.during(this.#keep(loaded));
+  }
+
+  async #keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
     const { url, bytes, offset, playback, headers, isCounted, hashed } = loaded;
     const sizeBytes = hashed?.sizeBytes ?? bytes.byteLength;
     if (this.#isIdle) return "not-listed";
@@ -176,7 +186,9 @@ export class ServiceStream implements StreamHashes {
   }
 
   seed(url: string, playback: Playback | undefined): void {
-    if (!this.#isIdle && this.#names.mayBeListed(url)) this.#loaded(url, undefined, playback);
+    if (this.#isIdle || !this.#names.mayBeListed(url)) return;
+    this.#loaded(url, undefined, playback);
+    this.#backlog.during(this.#stored.index.earlier).catch(() => undefined);
   }
 
   renew(): void {}
@@ -185,6 +197,7 @@ export class ServiceStream implements StreamHashes {
     this.#isClosed = true;
     this.#stored.close();
     clearTimeout(this.#batchTimer);
+    this.#backlog.close();
     this.#meeting.close();
     this.#lists.close();
     this.#segments.close();
