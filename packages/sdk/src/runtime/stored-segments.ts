@@ -25,6 +25,8 @@ export type SegmentReads = ByteCache<
  */
 export class StoredSegments {
   readonly #parts: StoredSegmentsParts;
+  /** The store keeps it for as long as the page lives, so it must not refer to the hashes. */
+  readonly #title = Symbol();
   readonly #cached = new WeakMap<Resource, string>();
   /** By resource, the keys of the segments that were saved or found in the store. */
   readonly #watched = new Map<number, string>();
@@ -45,7 +47,7 @@ export class StoredSegments {
     const { first, count } = geometry.piecesOf(resource);
     if (!disk) return false;
     disk.touch([key]);
-    disk.played?.(key, this);
+    disk.played?.(key, this.#title);
     this.#watched.set(resource, key);
     if ((await disk.present([key], true)).size > 0) return true;
     const pieces = await Promise.all(Array.from({ length: count }, (_, at) => read(first + at)));
