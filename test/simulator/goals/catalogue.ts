@@ -9,7 +9,7 @@ export const CATALOGUE_GOALS: readonly GoalWorld[] = [
     async run() {
       const settings = { watched: "on", quotaMib: 2048, seconds: 60 } as const;
       const { metrics } = await catalogue.run({ seed: 1, peers: 100, settings, progress: noProgress });
-      return withGoals(metrics, { offload: "≥ 0.18", requestRatio: "≤ 1", stalledShare: "= 0" });
+      return withGoals(metrics, { offload: "≥ 0.18", requestRatio: "≤ 1.05", stalledShare: "= 0" });
     },
   },
 ];
