@@ -19,6 +19,6 @@ export const VISITS = {
   "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 26_300 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
-    budget: 219_700,
+    budget: 219_800,
   },
 };

@@ -70,6 +70,16 @@ for (const [what, rendition, extra] of [
     assert.deepEqual(await newcomer(named(publish())), { extra, shared: 0 });
   });
 
+test("a segment that the player has loaded out of order, and keeps, needs no hashes", async (t) => {
+  const { publish, viewer, origin } = await openCatalogue(t);
+  const segments = named(publish());
+  await viewer().load(FILM, segments);
+  const [probed] = segments.splice(8, 1) as [TestSegment];
+  origin.log.reset();
+  await viewer().follow(FILM, [{ ...probed, segments: [{ url: probed.path }] }, ...segments], 2);
+  assert.equal(origin.log.requests().filter(({ path }) => path === probed.path).length, 1);
+});
+
 test("a viewer who has rewound a live stream requests no hashes of what its peers lack", async (t) => {
   const { publish, viewer, newcomer } = await openCatalogue(t);
   const segments = publish();

@@ -417,8 +417,9 @@ export class ServiceStream implements StreamHashes {
   }
 
   #unlistedAhead(segment: PlayedSegment, mayBeStored: boolean, most = AHEAD_SEGMENTS): PlayedSegment[] {
+    // A player may never request again what it has loaded out of order, as Shaka Player does to probe the codecs.
     const isAvailable = (one: PlayedSegment) =>
-      this.#search.of(this.#nameOf(one)) === "held" || (mayBeStored && this.#stored.index.has(one));
+      this.#stored.index.has(one) ? mayBeStored : this.#search.of(this.#nameOf(one)) === "held";
     // Live hashes expire sooner.
     const ahead = following(segment).slice(0, this.isLive ? Math.min(most, MIN_AHEAD) : most);
     return ahead.filter((one) => isAvailable(one) && !this.#find(one));
