@@ -36,11 +36,11 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 187_700,
+  engine: 187_900,
   sw: 23_600,
   early: 8_700,
   stored: 7_200,
-  watched: 9_850,
+  watched: 9_900,
   videojs: 5_450,
   native: 6_300,
   chain: 7_850,

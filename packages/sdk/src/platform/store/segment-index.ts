@@ -1,4 +1,5 @@
-import { del, get, promisifyRequest, set } from "idb-keyval";
+import { del, get, promisifyRequest, setMany } from "idb-keyval";
+import { sequence } from "../../base/concurrency.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import type { SegmentPlace } from "../../content/segment-query.ts";
 import { type Connection, connect } from "./connection.ts";
@@ -43,19 +44,46 @@ const TRIM_EVERY = 256;
 
 /** Opens the database at the first use. */
 export function openSegmentIndex(): SegmentIndex {
-  const { store } = connectSegmentIndex(() => index.onGone?.());
-  let puts = 0;
+  /** These share the next transaction. With one for each, the disk falls behind a player that fills its buffer. */
+  const queued = new Map<string, IndexedSegment>();
+  const { store } = connectSegmentIndex(() => {
+    queued.clear();
+    index.onGone?.();
+  });
+  const serially = sequence();
+  const afterWrites = () => serially(async () => undefined);
+  let written: Promise<void> | undefined;
+  let untilTrim = 0;
+
+  async function write(): Promise<void> {
+    const segments = [...queued.values()];
+    queued.clear();
+    if (segments.length === 0) return;
+    await setMany(
+      segments.map((segment) => [segment.key, segment]),
+      store,
+    );
+    untilTrim -= segments.length;
+    if (untilTrim >= 0) return;
+    untilTrim = TRIM_EVERY;
+    await store("readwrite", trim);
+  }
+
   const index: SegmentIndex = {
-    get: (key) => get(key, store),
+    get: (key) => afterWrites().then(() => get(key, store)),
     async put(segment) {
-      await Promise.all([
-        set(segment.key, segment, store),
-        puts++ % TRIM_EVERY === 0 && store("readwrite", trim),
-      ]);
+      if (queued.size === 0) written = serially(write);
+      queued.set(segment.key, segment);
+      await written;
     },
-    delete: (key) => del(key, store),
+    delete(key) {
+      queued.delete(key);
+      return del(key, store);
+    },
     ofTitle: (title) =>
-      store("readonly", (records) => promisifyRequest(records.index("title").getAll(title))),
+      afterWrites().then(() =>
+        store("readonly", (records) => promisifyRequest(records.index("title").getAll(title))),
+      ),
   };
   return index;
 }
