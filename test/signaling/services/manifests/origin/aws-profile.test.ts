@@ -80,6 +80,11 @@ for (const [what, setup, message] of [
     { config: `[default]\n${OWN}ignore_configured_endpoint_urls = true\n` },
     /Remove one/,
   ],
+  [
+    "a key in the variables beside a mistyped profile",
+    { config: `[profile r2]\n${OWN}`, variables: { ...VARIABLES, AWS_PROFILE: "R2" } },
+    /No AWS file has the profile R2/,
+  ],
   ["a role", { config: "[default]\nrole_arn = hunter2\n" }, /cannot assume/],
   ["two names of profiles", { variables: { AWS_PROFILE: "a", AWS_DEFAULT_PROFILE: "b" } }, /Unset one/],
   [
@@ -101,6 +106,17 @@ for (const [what, setup, message] of [
         error.code === "bad-option" && message.test(error.message) && !/hunter2/.test(error.message),
     );
   });
+
+test("a reloaded file renews the key, unless it names another endpoint", (t) => {
+  const path = join(storeFolder(t), "credentials");
+  const text = (id: string, endpoint: string) => `[default]\n${KEY.replace("= A", `= ${id}`)}${endpoint}`;
+  writeFileSync(path, text("A", OWN));
+  const profile = new AwsProfile({ AWS_SHARED_CREDENTIALS_FILE: path });
+  profile.renew(text("B", OWN));
+  for (const endpoint of ["", "endpoint_url = https://other.example\n"])
+    assert.throws(() => profile.renew(text("C", endpoint)), /has changed. Restart/);
+  assert.equal(profile.key.accessKeyId, "B");
+});
 
 test("variables that name the key and the endpoint need no file", (t) => {
   const variables = { ...VARIABLES, AWS_ENDPOINT_URL: "https://own.example", AWS_CONFIG_FILE: "~/.aws" };

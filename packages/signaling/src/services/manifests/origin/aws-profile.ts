@@ -30,6 +30,8 @@ export class AwsProfile {
   readonly #name: string;
   /** Those of the profile in `keyFile`. */
   readonly #headings: readonly string[];
+  /** The endpoint for this text of `keyFile`. */
+  readonly #endpointWith: (text: string | undefined) => string | undefined;
   #key: Key;
 
   /** @throws RivuletError `bad-option`. */
@@ -49,6 +51,8 @@ export class AwsProfile {
         "--origin-map names a bucket, so set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
           "or name a readable file in AWS_SHARED_CREDENTIALS_FILE.",
       );
+    if (hasVariables && name !== "default" && profile.size === 0 && !read(...ENDPOINT_VARIABLES))
+      throw badOption(`No AWS file has the profile ${name}. Correct AWS_PROFILE, or unset it.`);
     if (!hasVariables && profile.has("role_arn"))
       throw badOption(
         `The server cannot assume the role_arn of the profile ${name}. Give it a profile that has the role's temporary key.`,
@@ -60,7 +64,14 @@ export class AwsProfile {
       ? keyOf(given, "AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN")
       : this.#keyIn(keys.text ?? "");
     this.region = regionOf(read, hasVariables ? undefined : profile);
-    this.endpoint = read(...ENDPOINT_VARIABLES) ?? endpointOf(name, profile, config);
+    this.#endpointWith = (text) => {
+      const [ofKeys, ofConfig] = isKeyInConfig
+        ? [credentials, { ...config, text }]
+        : [{ ...credentials, text }, config];
+      const settings = new Map([...profileIn(ofConfig, inConfig), ...profileIn(ofKeys, [name])]);
+      return read(...ENDPOINT_VARIABLES) ?? endpointOf(name, settings, ofConfig);
+    };
+    this.endpoint = this.#endpointWith(keys.text);
     if (hasVariables && this.endpoint !== read(...ENDPOINT_VARIABLES))
       throw badOption(
         `The key is in AWS_ACCESS_KEY_ID, but the endpoint is in the profile ${name}. Set AWS_ENDPOINT_URL to the key's storage.`,
@@ -76,7 +87,12 @@ export class AwsProfile {
 
   /** Takes the key from a new version of `keyFile`. @throws RivuletError `bad-option`; the key then stays. */
   renew(text: string): void {
-    this.#key = this.#keyIn(text);
+    const key = this.#keyIn(text);
+    if (this.#endpointWith(text) !== this.endpoint)
+      throw badOption(
+        `The endpoint of the profile ${this.#name} has changed. Restart the server to use it and its key.`,
+      );
+    this.#key = key;
   }
 
   #keyIn(text: string): Key {
