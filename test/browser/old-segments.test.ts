@@ -1,12 +1,15 @@
-import { clear, keys } from "idb-keyval";
+import { clear, keys, setMany } from "idb-keyval";
 import { toHex } from "#sdk/base/bytes.ts";
-import { DATABASE, SEGMENT, SEGMENT_INDEX } from "#sdk/platform/store/indexeddb-records.ts";
+import { minute } from "#sdk/base/time.ts";
+import { DATABASE, indexKey, SEGMENT, SEGMENT_INDEX, SWEPT } from "#sdk/platform/store/indexeddb-records.ts";
 import { deleteSegmentsBefore } from "#sdk/platform/store/old-segments.ts";
 import { RecordWriter } from "#sdk/platform/store/record-writer.ts";
 import { type IndexedSegment, openSegmentIndex } from "#sdk/platform/store/segment-index.ts";
 import { equal, piece } from "../contracts/piece-store.ts";
 import { rawStore } from "./indexeddb-stage.ts";
 import { describe, it } from "./mocha.ts";
+
+const DAY_MS = 24 * 60 * minute;
 
 describe("segments that have expired", () => {
   it("lose their bytes and their entries, and newer ones stay", async () => {
@@ -29,6 +32,28 @@ describe("segments that have expired", () => {
     const left = [await keys(pieces), await keys(entries)].join();
     await Promise.all([clear(pieces), clear(entries)]);
     const key = SEGMENT + toHex(rootOf(140));
-    equal(left, `index:${key},${key},140`);
+    equal(left, `index:${key},${key},${SWEPT},140`);
+  });
+
+  it("lose their bytes without an entry too, which a page looks for once a day", async () => {
+    const pieces = rawStore(DATABASE);
+    const store = (name: string, usedAt: number) =>
+      setMany(
+        [
+          [SEGMENT + name, piece(1, 10)],
+          [indexKey(SEGMENT + name), { sizeBytes: 10, usedAt }],
+        ],
+        pieces,
+      );
+    const left = async (time: number) => {
+      await deleteSegmentsBefore(time);
+      return (await keys(pieces)).filter((key) => `${key}`.startsWith(SEGMENT)).join();
+    };
+    for (let n = 0; n < 300; n++) await store(`${n}`, n === 7 ? 12 * DAY_MS : DAY_MS);
+    const first = await left(10 * DAY_MS);
+    await store("unseen", DAY_MS);
+    const seen = [first, await left(10.5 * DAY_MS), await left(12 * DAY_MS)];
+    await clear(pieces);
+    equal(seen.join(" | "), "segment:7 | segment:7,segment:unseen | ");
   });
 });

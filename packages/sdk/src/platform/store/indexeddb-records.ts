@@ -34,6 +34,8 @@ export const HEADS = "worker:heads";
 export const NEXT_PAGES = "worker:next-pages";
 /** The last write that the browser refused (browser-quota.ts). Pages write it, under the only prefix that earlier releases spare. */
 export const REFUSAL = "worker:refusal";
+/** The segments that were last used before this time have been deleted (old-segments.ts). Pages write it too. */
+export const SWEPT = "worker:swept";
 
 /** The keys with this prefix. It must end in a colon: `;` is the next character. */
 export function rangeUnder(prefix: string): IDBKeyRange {
