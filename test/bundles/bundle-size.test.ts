@@ -40,7 +40,7 @@ const BUDGETS = {
   sw: 23_600,
   early: 8_700,
   stored: 7_200,
-  watched: 9_900,
+  watched: 10_200,
   videojs: 5_450,
   native: 6_300,
   chain: 7_850,

@@ -5,7 +5,7 @@ export const VISITS = {
   "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 33_600 },
   "a viewer who is alone for a long video": {
     scripts: scripts("hls", "waiting-reports", "spill"),
-    budget: 40_000,
+    budget: 40_300,
   },
   "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 40_700 },
   "a viewer who is told why nothing is saved": {
@@ -19,6 +19,6 @@ export const VISITS = {
   "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 26_300 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
-    budget: 219_800,
+    budget: 220_100,
   },
 };

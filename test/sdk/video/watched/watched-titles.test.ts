@@ -104,6 +104,15 @@ test("a later page offers the eight titles of which it has most, but not one tha
   assert.deepEqual(await page.offered(), [4, 5, 6, 7, 8, 9, "film"].map(playlistOf));
 });
 
+test("a film enters a list that previews have filled, with all of its bytes", async (t) => {
+  const { open, watch } = openBrowser(t);
+  for (const title of [1, 2, 3, 4, 5, 6, 7, 8]) await watch(title, 5);
+  await watch("film", 30);
+  const offers = await open().next();
+  const film = offers.find(({ playlist }) => playlist === playlistOf("film"));
+  assert.deepEqual([offers.length, film?.track.bytes], [8, 30 * SEGMENT.sizeBytes]);
+});
+
 test("a page without a peer reads two entries of a track at most, and a peer gets it from its first segment on", async (t) => {
   const { open, watch, index } = openBrowser(t);
   await watch("a", 100);
@@ -205,9 +214,11 @@ test("with prefixes, nothing else is seeded, and a prefix ends at a path segment
   const { watch, play, open, warnings } = openBrowser(t);
   const options = { seedWatched: [`${CDN}/free`] };
   await watch("earlier");
-  for (const title of ["free", "free/a", "free-members"]) await watch(title, 3, { options });
+  for (const title of ["free", "free/a", "free/...and", "free-members"]) await watch(title, 3, { options });
+  for (const parent of ["..%2F", "..%5c", "..;/", "a%2F%252e%252e%2F"])
+    await watch(`free/${parent}paid`, 3, { options });
   await play(playlistOf("members"), numbered(`${CDN}/free/b/*.ts`), { options });
-  assert.deepEqual(await open({ options }).offered(), ["free/a", "free"].map(playlistOf));
+  assert.deepEqual(await open({ options }).offered(), ["free/...and", "free/a", "free"].map(playlistOf));
   assert.match(warnings().join(), /not below one of the option's prefixes/);
 });
 

@@ -4,12 +4,13 @@ import { parseSegmentUrl } from "../../client/segments/byte-ranges.ts";
 import { asNamed, type SegmentAddress } from "../../client/segments/played-segment.ts";
 import { serviceUrl } from "../../client/segments/service-offer.ts";
 import { hashUrl } from "../../client/segments/stored/index-entry.ts";
+import { isBelowPrefixes } from "../../client/segments/stored/public-prefixes.ts";
 import { PUBLIC_HEADER, type SegmentQuery } from "../../content/segment-query.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import { resultWithin } from "../../platform/timers.ts";
-import { keyOf, parseUrl } from "../../platform/urls.ts";
+import { keyOf } from "../../platform/urls.ts";
 
 const TIMEOUT_MS = 10 * second;
 
@@ -30,13 +31,9 @@ export class Access {
   readonly #prefixes: readonly string[] | undefined;
 
   constructor(parts: AccessParts) {
-    const { options, pageUrl } = parts;
-    const { seedWatched } = options;
+    const { seedWatched } = parts.options;
     this.#parts = parts;
-    this.#prefixes =
-      typeof seedWatched === "object"
-        ? seedWatched.flatMap((prefix) => parseUrl(prefix, pageUrl)?.href ?? []).map(keyOf)
-        : undefined;
+    this.#prefixes = typeof seedWatched === "object" ? seedWatched : undefined;
   }
 
   /** False if the manifest service has to confirm each track. */
@@ -47,7 +44,7 @@ export class Access {
   /** Why a playlist's or segment's URL does not count as public, as the end of a sentence about its title. */
   objection(url: string, canonical = url): string | undefined {
     if (this.#prefixes)
-      return this.#prefixes.some((prefix) => isBelow(prefix, keyOf(canonical)))
+      return isBelowPrefixes(this.#prefixes, canonical, this.#parts.pageUrl)
         ? undefined
         : "is not below one of the option's prefixes";
     const { origin, search } = new URL(url);
@@ -84,9 +81,4 @@ export class Access {
     };
     return resultWithin(TIMEOUT_MS, ask()).catch(() => undefined);
   }
-}
-
-/** A prefix ends at a path segment: `/films/1` does not cover `/films/12`. */
-function isBelow(prefix: string, url: string): boolean {
-  return url.startsWith(prefix) && (prefix.endsWith("/") || /^([/?]|$)/.test(url.slice(prefix.length)));
 }

@@ -2,7 +2,7 @@ import { dropOldest } from "../../base/drop-oldest.ts";
 import type { PageStorage } from "../../client/page-storage.ts";
 import { segmentUrl } from "../../client/segments/byte-ranges.ts";
 import type { SegmentAddress } from "../../client/segments/played-segment.ts";
-import type { WatchedTrack } from "../../client/segments/stored/watch-list.ts";
+import type { Viewed, WatchedTrack } from "../../client/segments/stored/watch-list.ts";
 import { placeOf } from "../../content/segment-query.ts";
 import { TrackNames } from "../../content/track-names.ts";
 import type { Access } from "./access.ts";
@@ -46,6 +46,8 @@ export class TitleRecorder {
   readonly #arePublic = new Map<string, Promise<boolean | undefined>>();
   /** The segments of other tracks. */
   readonly #unlisted = new Set<Recorded>();
+  /** A full list drops the title until it has more bytes than another. */
+  #viewed: Viewed | undefined;
 
   constructor(parts: RecorderParts) {
     this.#parts = parts;
@@ -75,7 +77,7 @@ export class TitleRecorder {
   #list(name: string, segments: readonly Recorded[], latest: Recorded): void {
     const { storage, access, playlist, title } = this.#parts;
     const [, , stored] = currentTitles(storage).find(([, other]) => other === title) ?? [];
-    const before = isViewed(stored) ? stored : undefined;
+    const before = isViewed(stored) ? stored : this.#viewed;
     const tracks = new Map(before?.tracks.map((track) => [track.name, track]));
     for (const { canonical, range, sizeBytes } of segments) {
       const key = segmentUrl(canonical, range);
@@ -88,10 +90,7 @@ export class TitleRecorder {
     // A page that only preloads a watched title does not renew it.
     const kept = latest.isPreload && before && !before.isPreload ? before : undefined;
     const viewed = kept ?? { at: latest.loadedAt, ...(latest.isPreload && { isPreload: true as const }) };
-    listTitle(storage, [
-      playlist,
-      title,
-      { ...viewed, tracks: bySize([...tracks.values()]).slice(0, MAX_TRACKS) },
-    ]);
+    this.#viewed = { ...viewed, tracks: bySize([...tracks.values()]).slice(0, MAX_TRACKS) };
+    listTitle(storage, [playlist, title, this.#viewed]);
   }
 }

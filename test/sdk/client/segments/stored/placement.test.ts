@@ -31,11 +31,13 @@ test("the store gets what peers have sent, and a copy of what the HTTP cache doe
   );
 });
 
-test("with public prefixes, the store gets a copy from the page's own origin too", () => {
-  const url = `${SITE}/1.ts`;
-  const received = { headers: new Headers(), responseUrl: url, mayCopy: true, ageMs: 0 } as ReceivedSegment;
-  const writer = { ...WRITER, options: { seedWatched: ["/"] } };
-  assert.equal(placeSegment({ url, range: undefined }, received, writer).keptIn, "both");
+test("below public prefixes, the store gets a copy from the page's own origin too", () => {
+  const writer = { ...WRITER, options: { seedWatched: [`${SITE}/free/`] } };
+  const keptIn = (url: string) => {
+    const received = { headers: new Headers(), responseUrl: url, mayCopy: true, ageMs: 0 } as ReceivedSegment;
+    return placeSegment({ url, range: undefined }, received, writer).keptIn;
+  };
+  assert.deepEqual([keptIn(`${SITE}/free/1.ts`), keptIn(`${SITE}/members/1.ts`)], ["both", "http-cache"]);
 });
 
 test("the key follows the page's rules, and the service's place only the service's", () => {

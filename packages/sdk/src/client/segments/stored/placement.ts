@@ -1,11 +1,13 @@
 import { placeOf, type SegmentPlace } from "../../../content/segment-query.ts";
 import { withoutSession } from "../../../content/stream-urls.ts";
 import type { IndexedSegment } from "../../../platform/store/segment-index.ts";
+import { pageUrl } from "../../../platform/urls.ts";
 import type { GivenOptions } from "../../options.ts";
 import { parseSegmentUrl, segmentUrl } from "../byte-ranges.ts";
 import type { CanonicalNames } from "../canonical-names.ts";
 import { idOfSegment, type SegmentAddress } from "../played-segment.ts";
 import { latestExpiry, type SegmentVersion } from "./index-entry.ts";
+import { isBelowPrefixes } from "./public-prefixes.ts";
 
 /** A page that keeps the segments of one title, with an engine or without. */
 export interface SegmentWriter {
@@ -37,7 +39,8 @@ export function placeSegment(
 ): PlacedSegment {
   const key = indexKeyOf(segment, writer.names);
   // Prefixes allow watched titles on the page's own origin, and a later page cannot know what the HTTP cache has kept.
-  const isWatched = typeof writer.options.seedWatched === "object";
+  const { seedWatched } = writer.options;
+  const isWatched = typeof seedWatched === "object" && isBelowPrefixes(seedWatched, key, pageUrl());
   const isReadable = responseUrl === key && !isWatched && canReadCached(key, writer);
   return {
     key,
