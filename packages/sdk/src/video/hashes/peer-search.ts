@@ -56,7 +56,7 @@ export class PeerSearch {
   }
 
   /** Takes the engine's event `availability`. */
-  found(segments: readonly (readonly [name: number, OnPeers])[]): void {
+  found(segments: readonly (readonly [name: number, onPeers: OnPeers])[]): void {
     this.#found = new Map(segments);
     this.#changed.resolve();
     this.#changed = deferred();
