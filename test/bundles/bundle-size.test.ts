@@ -36,7 +36,7 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 187_900,
+  engine: 188_100,
   sw: 23_600,
   early: 8_700,
   stored: 7_200,

@@ -14,7 +14,7 @@ export const VISITS = {
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
-    budget: 198_100,
+    budget: 198_300,
   },
   "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 26_300 },
   "a site's visitor with a peer": {

@@ -80,6 +80,15 @@ test("a segment that the player has loaded out of order, and keeps, needs no has
   assert.equal(origin.log.requests().filter(({ path }) => path === probed.path).length, 1);
 });
 
+test("a viewer whose peers lack its segments reports only its first ones, so that the service can compare URLs", async (t) => {
+  const { publish, viewer } = await openCatalogue(t);
+  const segments = named(publish());
+  await viewer().load(FILM, segments.slice(0, 1));
+  const newcomer = viewer();
+  await newcomer.follow(FILM, segments);
+  assert.equal(newcomer.serviceRequests().length, 2);
+});
+
 test("a viewer who has rewound a live stream requests no hashes of what its peers lack", async (t) => {
   const { publish, viewer, newcomer } = await openCatalogue(t);
   const segments = publish();

@@ -23,6 +23,11 @@ export class LoadedReport {
     return this.#first;
   }
 
+  /** Whether enough of `first` are unreported for the service to compare URLs, which takes two. */
+  get hasFirst(): boolean {
+    return this.#first.length - this.#takenCount >= 2;
+  }
+
   /** Whether it offers a segment that the service does not know of. */
   get hasNews(): boolean {
     return [...this.#offered.values()].some(({ isReported }) => !isReported);

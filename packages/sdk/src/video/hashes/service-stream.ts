@@ -530,9 +530,11 @@ export class ServiceStream implements StreamHashes {
   #sendOffers(): void {
     clearTimeout(this.#batchTimer);
     this.#batchTimer = undefined;
-    // They tell the service which downloads pay.
-    if (this.#report.hasNews && !this.#stream.service.mapped)
-      void this.#lists.request("", () => this.#query({}));
+    // They tell the service which downloads pay. With a map, it needs only the first: peers may seem to lack what has another URL.
+    const isDue = this.#stream.service.mapped
+      ? this.#declined.size > 0 && this.#report.hasFirst
+      : this.#report.hasNews;
+    if (isDue) void this.#lists.request("", () => this.#query({}));
   }
 
   async #compare(): Promise<void> {
