@@ -1,21 +1,15 @@
-// File sharing: throughput and sender upload against WebTorrent, memory, 10,000 files, and time to first byte.
+// File sharing: throughput and sender upload against WebTorrent.
 import { openShareStage, type ShareStage } from "../test/support/pages/share-stage.ts";
 import { limitBandwidth } from "./support/bandwidth-limit.ts";
 import { crowdCase } from "./support/share/crowd-case.ts";
-import { firstByteCase } from "./support/share/first-byte-case.ts";
-import { memoryCase } from "./support/share/memory-case.ts";
 import { type Case, type ShareBenchOptions, shareBenchOptions } from "./support/share/options.ts";
 import { pairCase } from "./support/share/pair-case.ts";
-import { tinyCase } from "./support/share/tiny-case.ts";
 
 type Run = (stage: ShareStage, options: ShareBenchOptions) => Promise<Record<string, unknown>>;
 
 const RUNS: Readonly<Record<Case, Run>> = {
   pair: pairCase,
   crowd: crowdCase,
-  memory: memoryCase,
-  tiny: tinyCase,
-  "first-byte": firstByteCase,
 };
 
 async function main(): Promise<void> {

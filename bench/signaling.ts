@@ -1,14 +1,9 @@
-// The signaling server against bittorrent-tracker and bare ws: throughput, memory, and behaviour under abuse.
+// The signaling server against bittorrent-tracker and bare ws: throughput and memory.
 import { printTable } from "./support/results.ts";
 import { announceCase } from "./support/signaling/announce-case.ts";
-import { clusterCase } from "./support/signaling/cluster-case.ts";
-import { floodCase } from "./support/signaling/flood-case.ts";
-import { growthCase } from "./support/signaling/growth-case.ts";
-import { hostileCase } from "./support/signaling/hostile-case.ts";
 import { memoryCase } from "./support/signaling/memory-case.ts";
 import type { Outcome } from "./support/signaling/outcome.ts";
 import { relayCase } from "./support/signaling/relay-case.ts";
-import { reopenCase } from "./support/signaling/reopen-case.ts";
 import {
   type CaseName,
   type SignalingBenchOptions,
@@ -19,11 +14,6 @@ const CASES: Readonly<Record<CaseName, (options: SignalingBenchOptions) => Promi
   announce: announceCase,
   relay: relayCase,
   memory: memoryCase,
-  growth: growthCase,
-  flood: floodCase,
-  reopen: reopenCase,
-  hostile: hostileCase,
-  cluster: clusterCase,
 };
 
 async function main(): Promise<void> {

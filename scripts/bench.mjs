@@ -7,9 +7,6 @@ import { SetupError } from "./setup/download.mjs";
 import { ensureBuilt, ensureInstalled, ensureTestPackages } from "./setup/ensure.mjs";
 import { ensureProgram } from "./setup/programs.mjs";
 
-/** These play videos that ffmpeg encodes, and compare with P2P Media Loader unless `--only` names other engines. */
-const VIDEO_BENCHES = ["poison", "startup"];
-
 const folder = join(root, "bench");
 const names = existsSync(folder)
   ? readdirSync(folder)
@@ -30,14 +27,10 @@ function bench() {
   try {
     ensureInstalled();
     ensureBuilt();
-    if (!["audience", "manifest", "reports"].includes(name)) ensureProgram("chromium");
+    if (!["audience", "manifest"].includes(name)) ensureProgram("chromium");
     if (name === "audience" || name === "capacity") ensureProgram("redis-server");
-    if (name === "signaling") {
-      ensureProgram("redis-server");
-      ensureTestPackages("third-party");
-    }
-    if (name === "room" || (name === "share" && mayRunWebTorrent())) ensureTestPackages("third-party");
-    if (["abr", "large-file", "whole-page"].includes(name)) ensureProgram("ffmpeg");
+    if (["poison", "room", "share", "signaling"].includes(name)) ensureTestPackages("third-party");
+    if (["abr", "large-file", "poison"].includes(name)) ensureProgram("ffmpeg");
     if (["native-hls", "players"].includes(name)) ensureProgram("chromium-headless-shell");
     if (name === "live-servers")
       for (const needed of ["chromium-headless-shell", "ffmpeg", "mediamtx", "nginx-rtmp"])
@@ -48,11 +41,6 @@ function bench() {
     if (name === "internet" && mayRunP2pMediaLoader()) ensureTestPackages("third-party");
     if (name === "nat" && process.platform === "linux" && process.getuid() === 0)
       for (const needed of ["chromium-headless-shell", "firefox", "turnserver"]) ensureProgram(needed);
-    if (VIDEO_BENCHES.includes(name)) {
-      ensureProgram("ffmpeg");
-      const at = args.indexOf("--only");
-      if (at < 0 || args[at + 1]?.split(",").includes("p2pml")) ensureTestPackages("third-party");
-    }
   } catch (error) {
     if (!(error instanceof SetupError)) throw error;
     console.error(error.message);
@@ -62,7 +50,7 @@ function bench() {
 }
 
 function help() {
-  const method = join(folder, "help", `${VIDEO_BENCHES.includes(name) ? "video" : name}.txt`);
+  const method = join(folder, "help", `${name}.txt`);
   if (existsSync(method)) console.log(readFileSync(method, "utf8"));
   // These print their options themselves.
   if (!readFileSync(join(folder, `${name}.ts`), "utf8").includes("readArguments(")) return 0;
@@ -80,13 +68,8 @@ function run() {
   return status ?? 1;
 }
 
-/** `pair` and `crowd` compare with WebTorrent. Without a named case, all run. */
-function mayRunWebTorrent() {
-  return args.includes("pair") || args.includes("crowd") || !/^[a-z]/.test(args[0] ?? "");
-}
-
 function mayRunP2pMediaLoader() {
-  return args.some((argument) => /p2pml|evening|full-origin|visitor/.test(argument));
+  return args.some((argument) => /p2pml|evening|full-origin|traces|visitor/.test(argument));
 }
 
 function describe(file) {

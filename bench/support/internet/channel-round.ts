@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Rivulet } from "@rivulet/sdk";
-import { readFile } from "../pair-stage.ts";
+import { readFile } from "../read-file.ts";
 import { BYTES_PER_MBIT } from "./profiles.ts";
 import { scriptTag } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD } from "./stage.ts";

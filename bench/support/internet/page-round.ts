@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { encodePng } from "#demo/assets/png.ts";
-import { readFile } from "../pair-stage.ts";
+import { readFile } from "../read-file.ts";
 import { sum } from "../results.ts";
 import { scriptTag } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD, SETTLE_MS } from "./stage.ts";

@@ -4,7 +4,6 @@ import { THIRD_PARTY } from "../../../test/support/third-party/packages.ts";
 import { serveWebTorrent } from "../../../test/support/third-party/webtorrent-page.ts";
 import { waitFor } from "../../../test/support/wait-for.ts";
 import { bareTransfer, WARM_UP_BYTES } from "../bare-channel.ts";
-import { SETTLE_MS } from "../pair-stage.ts";
 import { metric } from "../results.ts";
 import { type Cost, costSummary, countCost, describeCost } from "../transfer-cost.ts";
 import { inTurn } from "../turns.ts";
@@ -18,6 +17,8 @@ import { warmRate } from "./share-results.ts";
 import { openMagnet, seedMade, torrentMs, torrentPage } from "./torrent-crowd.ts";
 
 const WITHIN_SECONDS = 600;
+/** Pages that have just been opened keep the browser busy for a while. */
+const SETTLE_MS = 700;
 
 const KINDS = ["bare", "file", "share", "webtorrent"] as const;
 

@@ -1,5 +1,3 @@
-import { median } from "../../../test/support/median.ts";
-
 /** A generated file. */
 export interface FileShape {
   readonly path: string;
@@ -22,14 +20,6 @@ export function warmRate(arrival: {
 }): number {
   const { warmAt, warmBytes, doneAt, totalBytes } = arrival;
   return doneAt > warmAt ? ((totalBytes - warmBytes) * 1000) / (doneAt - warmAt) : 0;
-}
-
-/** `count` files in a hundred folders. */
-export function tinyFiles(count: number, sizeBytes: number): FileShape[] {
-  return Array.from({ length: count }, (_, at) => ({
-    path: `folder ${at % 100}/file ${at}.txt`,
-    sizeBytes,
-  }));
 }
 
 /** Sample ranges in the files, evenly spread over all their bytes, the first and the last among them. */
@@ -59,14 +49,4 @@ export function treeDifferences(wanted: readonly FileShape[], got: readonly File
   const unknown = got.filter((file) => !expected.has(name(file))).length;
   // A duplicate counts as a difference.
   return missing + unknown + got.length - there.size;
-}
-
-/** The peak above the idle value, in MB, at least 0. */
-export function aboveIdleMb(seen: readonly number[], idle: number): number {
-  return Math.max(0, ...seen.map((bytes) => bytes - idle)) / 1_000_000;
-}
-
-/** The median above the idle value, in MB, at least 0. */
-export function middleAboveIdleMb(seen: readonly number[], idle: number): number {
-  return Math.max(0, median(seen) - idle) / 1_000_000;
 }

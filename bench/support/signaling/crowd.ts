@@ -2,7 +2,7 @@ import { EchoPeer } from "./echo-peer.ts";
 import type { Destination } from "./frame-socket.ts";
 import { type Crowd, PATHS, type Protocol } from "./load-commands.ts";
 import type { LoadPeer } from "./load-peer.ts";
-import { AnnouncingPeer, RivuletPeer } from "./rivulet-peer.ts";
+import { RivuletPeer } from "./rivulet-peer.ts";
 import type { Tally } from "./tally.ts";
 import { TrackerPeer } from "./tracker-peer.ts";
 
@@ -23,12 +23,11 @@ export function loopbackAddress(no: number): string {
   return `127.1.${Math.floor(no / 250) % 250}.${(no % 250) + 1}`;
 }
 
-export function crowdPeer(crowd: Omit<Crowd, "count" | "idle">, no: number, tally: Tally): LoadPeer {
-  const { protocol, port, swarmSize, swarms, perAddress } = crowd;
-  const swarm = swarms === undefined ? Math.floor(no / swarmSize) : no % swarms;
+function crowdPeer(crowd: Omit<Crowd, "count" | "idle">, no: number, tally: Tally): LoadPeer {
+  const { protocol, port, swarmSize, perAddress } = crowd;
+  const swarm = Math.floor(no / swarmSize);
   const from = loopbackAddress(Math.floor(no / perAddress));
-  const Peer = protocol === "rivulet" && crowd.announces ? AnnouncingPeer : CLASSES[protocol];
-  return new Peer(no, swarm, { port, path: PATHS[protocol], from }, tally);
+  return new CLASSES[protocol](no, swarm, { port, path: PATHS[protocol], from }, tally);
 }
 
 /** Opens all of a crowd, and lets it join; throws when one cannot. */

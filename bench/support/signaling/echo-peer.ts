@@ -16,10 +16,6 @@ export class EchoPeer extends LoadPeer {
   /** There is nothing to join. */
   override async join(): Promise<void> {}
 
-  probeFrame(): Buffer {
-    return this.#frame;
-  }
-
   floodFrame(): Buffer {
     return this.#frame;
   }

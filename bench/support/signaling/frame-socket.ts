@@ -88,11 +88,6 @@ export class FrameSocket {
     this.#socket.write(frame);
   }
 
-  /** From now on nothing is read. */
-  pause(): void {
-    this.#socket.pause();
-  }
-
   destroy(): void {
     this.#socket.destroy();
   }

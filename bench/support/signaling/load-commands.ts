@@ -17,14 +17,10 @@ export interface Crowd {
   readonly first: number;
   readonly port: number;
   readonly swarmSize: number;
-  /** Number of swarms over which peers are spread round-robin; by default swarms are filled one after the other. */
-  readonly swarms?: number;
   /** Connections from one loopback address. */
   readonly perAddress: number;
   /** Left out: they join their swarms; `idle`: they connect, and send nothing. */
   readonly idle?: boolean;
-  /** Rivulet's protocol only: they announce in a loop, and send no `introduce`. */
-  readonly announces?: boolean;
 }
 
 /** Commands of a load process; each responds with the type of the same name below. */
@@ -40,43 +36,8 @@ export type Command =
       /** Messages in flight for each connection, where messages are relayed. */
       readonly depth: number;
     }
-  /** Everybody sends the smallest request now and then. */
-  | { readonly type: "probe"; readonly everyMs: number; readonly windowMs: number }
-  /** The only peer sends large requests: a burst of `burst`, then `perSecond`. */
-  | {
-      readonly type: "flood";
-      readonly burst: number;
-      readonly perSecond: number;
-      readonly windowMs: number;
-      /** Of our own protocol: the peers that are sent to in turn. */
-      readonly targets: { readonly first: number; readonly count: number; readonly step: number };
-    }
   /** Everybody sends one large request. */
-  | { readonly type: "announce-once" }
-  /** Peers that lose their connection reconnect at a random time within `withinMs`. */
-  | { readonly type: "reconnect"; readonly withinMs: number; readonly limitMs: number }
-  | {
-      readonly type: "hostile";
-      readonly protocol: Protocol;
-      readonly port: number;
-      readonly count: number;
-      readonly seed: number;
-      /** Messages between two checks that the server is alive. */
-      readonly batch: number;
-      /** Where in the corpus to begin. */
-      readonly from: number;
-    }
-  /** Everybody announces every `everyMs` and reads who is listed; those of `doomed` are about to lose their process. */
-  | {
-      readonly type: "watch";
-      readonly everyMs: number;
-      readonly windowMs: number;
-      readonly doomed: { readonly first: number; readonly count: number };
-      /** The process to kill, and when. */
-      readonly killPid: number;
-      readonly killAfterMs: number;
-    }
-  | { readonly type: "close" };
+  | { readonly type: "announce-once" };
 
 export interface LoopResult extends Counts {
   readonly seconds: number;
@@ -87,57 +48,10 @@ export interface LoopResult extends Counts {
   readonly relayedPerRequest: number;
 }
 
-export interface FloodResult extends Counts {
-  readonly sent: number;
-  /** How often it was disconnected, and reconnected. */
-  readonly reopened: number;
-}
-
-export interface ReconnectResult {
-  /** From the first connection lost until everybody had joined again. */
-  readonly backMs: number;
-  /** The same for 99 % of them. */
-  readonly nearlyAllMs: number;
-  readonly lost: number;
-  readonly back: number;
-  /** Nobody listened: the server was not there yet. */
-  readonly unreachable: number;
-  /** Failed upgrades and error responses, by kind. */
-  readonly refusals: Readonly<Record<string, number>>;
-}
-
-export interface HostileResult {
-  /** How many of the corpus were sent. */
-  readonly sent: number;
-  /** Whether the server was still there at the end. */
-  readonly isAlive: boolean;
-  /** The last messages before it went. */
-  readonly last: readonly string[];
-  /** Connections that the server closed. */
-  readonly closed: number;
-}
-
-export interface WatchResult {
-  /** From the kill until a dead one was last listed to anybody; 0 when none was. */
-  readonly goneMs: number;
-  /** How often a doomed one was listed before the kill, by a process that it was not connected to. */
-  readonly listedBefore: number;
-  readonly before: Counts;
-  readonly after: Counts;
-  /** Announces of the others that had no response at the end, before and after. */
-  readonly unanswered: number;
-}
-
 export interface Results {
   readonly open: { readonly opened: number };
   readonly loop: LoopResult;
-  readonly probe: Counts & { readonly unanswered: number };
-  readonly flood: FloodResult;
   readonly "announce-once": { readonly relayed: number };
-  readonly reconnect: ReconnectResult;
-  readonly hostile: HostileResult;
-  readonly watch: WatchResult;
-  readonly close: { readonly closed: number };
 }
 
 export type LoadResponse =

@@ -18,8 +18,6 @@ export abstract class LoadPeer {
   #replyLength = 0;
   #replyMark = 0;
   #joining: { resolve(): void; reject(error: Error): void } | undefined;
-  /** Called when a connection ends that `leave` did not end. */
-  onLost: (() => void) | undefined;
   /** In a closed loop, the next request is sent on the last one's response. */
   isLooping = false;
   /** For each message that others caused, one is sent. */
@@ -54,34 +52,13 @@ export abstract class LoadPeer {
     });
   }
 
-  /** Ends the connection; that is not counted as lost. */
-  leave(): void {
-    const socket = this.#socket;
-    this.#socket = undefined;
-    socket?.destroy();
-  }
-
-  get isOpen(): boolean {
-    return this.#socket?.isOpen ?? false;
-  }
-
   protected get isJoining(): boolean {
     return this.#joining !== undefined;
-  }
-
-  /** Whether long messages may be responses, and are all read. */
-  protected get readsAll(): boolean {
-    return false;
   }
 
   /** What waits for the server to take it, in bytes. */
   get waiting(): number {
     return this.#socket?.waiting ?? 0;
-  }
-
-  /** From now on this client reads nothing. */
-  pause(): void {
-    this.#socket?.pause();
   }
 
   write(frame: Buffer): void {
@@ -103,8 +80,6 @@ export abstract class LoadPeer {
   spin(): void {
     this.request(this.floodFrame());
   }
-  /** The smallest request that gets a response. */
-  abstract probeFrame(): Buffer;
   /** A large request that makes the server send to others. */
   abstract floodFrame(): Buffer;
   protected abstract joinFrames(): readonly Buffer[];
@@ -115,7 +90,7 @@ export abstract class LoadPeer {
   #receive(bytes: Buffer, start: number, end: number): void {
     if (end - start < LONG_BYTES) this.#short(bytes, start, end);
     // A response may list many peers, and is then as long as what is relayed.
-    else if ((this.#joining || this.readsAll) && this.#onResponse(this.#readShort(bytes, start, end))) return;
+    else if (this.#joining && this.#onResponse(this.#readShort(bytes, start, end))) return;
     else {
       if (++this.tally.relayed % CHECKED_EACH === 0) this.#check(bytes, start, end);
       if (this.isAnswering) this.write(this.floodFrame());
@@ -166,7 +141,6 @@ export abstract class LoadPeer {
     if (socket !== this.#socket) return;
     this.#isWaiting = false;
     this.tally.closed += 1;
-    this.onLost?.();
   }
 }
 

@@ -10,8 +10,6 @@ export interface LoadProcess {
   run<Type extends Command["type"]>(
     command: Extract<Command, { readonly type: Type }>,
   ): Promise<Results[Type]>;
-  /** Stops the process where it is; its connections stay open, and nobody reads them. */
-  freeze(): void;
   end(): Promise<void>;
 }
 
@@ -28,7 +26,6 @@ export function startLoad(): LoadProcess {
       }
       throw new Error("The load did not respond.");
     },
-    freeze: () => child.process.kill("SIGSTOP"),
     end: () => child.kill(),
   };
 }

@@ -2,10 +2,8 @@
 import { openCrowd } from "./crowd.ts";
 import type { Command, LoadResponse, Results } from "./load-commands.ts";
 import type { LoadPeer } from "./load-peer.ts";
-import { flood, loop, probe, quiet } from "./loops.ts";
-import { reconnect } from "./reconnecting.ts";
+import { loop, quiet } from "./loops.ts";
 import { Tally } from "./tally.ts";
-import { watch } from "./watching.ts";
 
 const tally = new Tally();
 let peers: LoadPeer[] = [];
@@ -17,13 +15,6 @@ async function perform(command: Command): Promise<Results[keyof Results]> {
       return { opened: peers.length };
     case "loop":
       return await loop(peers, tally, command);
-    case "probe":
-      return await probe(peers, tally, command);
-    case "flood": {
-      const [peer] = peers;
-      if (!peer) throw new Error("There is no peer to flood from.");
-      return await flood(peer, tally, command);
-    }
     case "announce-once":
       for (const peer of peers) {
         peer.write(peer.floodFrame());
@@ -32,20 +23,6 @@ async function perform(command: Command): Promise<Results[keyof Results]> {
       }
       await quiet(tally);
       return { relayed: tally.relayed };
-    case "reconnect":
-      return await reconnect(peers, command);
-    case "watch":
-      return await watch(peers, tally, command);
-    case "hostile": {
-      const { sendHostile } = await import("./hostile.ts");
-      return await sendHostile(command);
-    }
-    case "close": {
-      const closed = peers.length;
-      for (const peer of peers) peer.leave();
-      peers = [];
-      return { closed };
-    }
     default:
       return command satisfies never;
   }

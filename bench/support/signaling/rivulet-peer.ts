@@ -6,7 +6,6 @@ import { LoadPeer } from "./load-peer.ts";
 import { SDP } from "./sdp.ts";
 import type { Tally } from "./tally.ts";
 
-const PING = textFrame(encodeClientMessage({ type: "ping" }));
 const COUNTER_DIGITS = 8;
 const WANT = 30;
 
@@ -14,15 +13,13 @@ const WANT = 30;
 export class RivuletPeer extends LoadPeer {
   readonly work: LoadPeer["work"] = "relays";
   readonly no: number;
-  /** Called with the peers in each announce response. Responses are parsed only when it is set, to save time. */
-  onListed: ((peers: readonly string[]) => void) | undefined;
   readonly #identity: Identity;
   readonly #swarm: number;
   #introduction: Buffer | undefined;
   #counterAt = 0;
   #count = 0;
   /** The other peer of its pair. */
-  #partner: number;
+  readonly #partner: number;
 
   constructor(no: number, swarm: number, destination: Destination, tally: Tally) {
     super(destination, tally);
@@ -30,19 +27,6 @@ export class RivuletPeer extends LoadPeer {
     this.#swarm = swarm;
     this.#identity = identity(no);
     this.#partner = no ^ 1;
-  }
-
-  protected override get readsAll(): boolean {
-    return this.onListed !== undefined;
-  }
-
-  aimAt(partner: number): void {
-    this.#partner = partner;
-    this.#introduction = undefined;
-  }
-
-  probeFrame(): Buffer {
-    return PING;
   }
 
   /** An `introduce` with a new dial id. */
@@ -62,15 +46,12 @@ export class RivuletPeer extends LoadPeer {
     return [textFrame(hello), this.announceFrame()];
   }
 
-  protected readShort({ type, code, peers }: Readonly<Record<string, unknown>>): string {
+  protected readShort({ type, code }: Readonly<Record<string, unknown>>): string {
     switch (type) {
       case "welcome":
         return "";
       case "peers":
-        this.#listed(peers);
         return this.isJoining ? "joined" : "reply";
-      case "pong":
-        return "reply";
       case "error":
         return `error: ${String(code)}`;
       default:
@@ -84,12 +65,6 @@ export class RivuletPeer extends LoadPeer {
     if (from === this.#identity.peer) return "its own introduce message";
     const isWhole = typeof signal === "object" && signal !== null && "sdp" in signal && signal.sdp === SDP;
     return isWhole ? undefined : "a modified introduce message";
-  }
-
-  #listed(peers: unknown): void {
-    if (!this.onListed || !Array.isArray(peers)) return;
-    const listings: readonly unknown[] = peers;
-    this.onListed(listings.flatMap((each) => (isListing(each) ? [each.peer] : [])));
   }
 
   #introduceFrame(): Buffer {
@@ -106,23 +81,4 @@ export class RivuletPeer extends LoadPeer {
     this.#counterAt = this.#introduction.indexOf(dial) + dial.length - COUNTER_DIGITS;
     return this.#introduction;
   }
-}
-
-/** A client of our own protocol whose requests are announces. */
-export class AnnouncingPeer extends RivuletPeer {
-  override readonly work = "responses";
-  readonly #announce = this.announceFrame();
-
-  /** Its responses are as long as what is relayed. */
-  protected override get readsAll(): boolean {
-    return true;
-  }
-
-  override spin(): void {
-    this.request(this.#announce);
-  }
-}
-
-function isListing(value: unknown): value is { readonly peer: string } {
-  return typeof value === "object" && value !== null && "peer" in value && typeof value.peer === "string";
 }

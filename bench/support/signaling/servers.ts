@@ -32,11 +32,10 @@ export const NO_LIMITS: readonly string[] = [
   ...["--greeting-timeout-ms", HOUR_MS],
 ];
 
-const PROGRAMS: Readonly<Record<ServerName | "sink", string>> = {
+const PROGRAMS: Readonly<Record<ServerName, string>> = {
   rivulet: file("../../../packages/signaling/dist/cli.js"),
   "bittorrent-tracker": file("bittorrent-tracker-server.mjs"),
   echo: file("bare-server.mjs"),
-  sink: file("bare-server.mjs"),
 };
 const START_LIMIT_MS = 20_000;
 const POLL_MS = 20;
@@ -49,14 +48,13 @@ interface ServerSetup {
 
 /** Starts a server on its core, on a free port unless one is named, and waits until it accepts connections. */
 export async function startServer(
-  name: ServerName | "sink",
+  name: ServerName,
   { flags = [], port, nodeFlags = [] }: ServerSetup = {},
 ): Promise<TestServer> {
   const program = PROGRAMS[name];
   if (!existsSync(program)) throw new Error(`${program} is missing; run this through \`npm run bench\`.`);
   const at = port ?? (await freePort());
-  const args =
-    name === "rivulet" ? ["--port", String(at), "--log-level", "error", ...flags] : [String(at), name];
+  const args = name === "rivulet" ? ["--port", String(at), "--log-level", "error", ...flags] : [String(at)];
   const options = [...nodeFlags, "--expose-gc", "--import", file("probe.mjs")];
   const child = startPinned(SERVER_CORE, process.execPath, [...options, program, ...args]);
   await accepting(child, at);

@@ -2,16 +2,7 @@ import { parseArgs } from "node:util";
 import { positiveInteger, positiveIntegers, readArguments, someOf } from "../arguments.ts";
 import { SERVERS, type ServerName } from "./servers.ts";
 
-export const CASES = [
-  "announce",
-  "relay",
-  "memory",
-  "growth",
-  "flood",
-  "reopen",
-  "hostile",
-  "cluster",
-] as const;
+export const CASES = ["announce", "relay", "memory"] as const;
 export type CaseName = (typeof CASES)[number];
 
 export interface SignalingBenchOptions {
@@ -27,15 +18,8 @@ export interface Sizes {
   readonly relays: number;
   readonly warmupMs: number;
   readonly windowMs: number;
-  /** Connections whose memory is measured, and that reconnect after a restart. */
+  /** Connections whose memory is measured. */
   readonly connections: number;
-  /** Peers in the smaller of the two swarms that are compared. */
-  readonly swarmPeers: number;
-  readonly reconnectWithinMs: number;
-  readonly floodClients: number;
-  readonly floodWindowMs: number;
-  readonly hostileMessages: number;
-  readonly clusterPeers: number;
 }
 
 const WHOLE: Sizes = {
@@ -44,12 +28,6 @@ const WHOLE: Sizes = {
   warmupMs: 4000,
   windowMs: 8000,
   connections: 10_000,
-  swarmPeers: 200,
-  reconnectWithinMs: 10_000,
-  floodClients: 1000,
-  floodWindowMs: 6000,
-  hostileMessages: 100_000,
-  clusterPeers: 200,
 };
 /** For `--quick`: a smoke test, whose results mean nothing. */
 const QUICK: Sizes = {
@@ -58,12 +36,6 @@ const QUICK: Sizes = {
   warmupMs: 500,
   windowMs: 1000,
   connections: 1000,
-  swarmPeers: 20,
-  reconnectWithinMs: 1000,
-  floodClients: 200,
-  floodWindowMs: 1500,
-  hostileMessages: 3000,
-  clusterPeers: 40,
 };
 
 const DEFAULT_RUNS = "3";

@@ -20,17 +20,11 @@ export class TrackerPeer extends LoadPeer {
   /** Where the counters of the offer ids are in the frame. */
   #counterAt: number[] = [];
   #count = 0;
-  #probe: Buffer | undefined;
 
   constructor(no: number, swarm: number, destination: Destination, tally: Tally) {
     super(destination, tally);
     this.#infoHash = binary(`swarm ${swarm}`);
     this.#peerId = `-WW0208-${binary(`peer ${no}`).slice(8)}`;
-  }
-
-  probeFrame(): Buffer {
-    this.#probe ??= textFrame(JSON.stringify({ ...this.#words(), numwant: 0, offers: [] }));
-    return this.#probe;
   }
 
   floodFrame(): Buffer {

@@ -1,11 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  ReportingCrowd,
-  sumsOfMetrics,
-  sumsOfStatus,
-} from "../../../../bench/support/signaling/reporting-crowd.ts";
 import { isFull } from "../../../support/full.ts";
+import { ReportingCrowd, sumsOfMetrics, sumsOfStatus } from "../../../support/signaling/reporting-crowd.ts";
 import { httpUrl, runningServer } from "../../../support/signaling/running-server.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 

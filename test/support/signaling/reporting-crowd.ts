@@ -1,9 +1,9 @@
 import { FALLBACK_REASONS, type ReportMessage, VISIT_GROUPS } from "@rivulet/sdk/protocol";
 import type { AudienceStatus } from "#signaling/index.ts";
-import { samplesOf } from "../../../test/support/signaling/figures.ts";
-import { identity } from "../../../test/support/signaling/identities.ts";
-import { reportOf } from "../../../test/support/signaling/reports.ts";
-import { TestClient } from "../../../test/support/signaling/test-client.ts";
+import { samplesOf } from "./figures.ts";
+import { identity } from "./identities.ts";
+import { reportOf } from "./reports.ts";
+import { TestClient } from "./test-client.ts";
 
 /** Clients that connect, or await a response, concurrently. */
 const BATCH = 200;
