@@ -1,8 +1,8 @@
 // Pages and video between homes behind NAT, with latency, asymmetric bandwidth, queues and packet loss (Linux, as root).
-import { loadavg } from "node:os";
 import { readArguments, someOf } from "./support/arguments.ts";
+import { watchCpu } from "./support/cpu-watch.ts";
 import { audienceRound } from "./support/internet/audience-round.ts";
-import { evening, fullOrigin } from "./support/internet/audiences.ts";
+import { evening, fullOrigin, traced } from "./support/internet/audiences.ts";
 import { channelRound } from "./support/internet/channel-round.ts";
 import { bundleRound, filmRound, filmStartRound } from "./support/internet/first-visit-rounds.ts";
 import { lowLatencyRound } from "./support/internet/low-latency-round.ts";
@@ -32,6 +32,7 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
     bundle: (stage) => bundleRound(stage),
     patientBundle: (stage) => bundleRound(stage, { settings: ["patience-ms=20000"] }),
     slowBundle: (stage) => bundleRound(stage, { settings: ["min-bytes-per-second=2000000"] }),
+    busyBundle: (stage) => bundleRound(stage, { isBusy: true }),
     brotliBundle: (stage) => bundleRound(stage, { isCompressed: true }),
     filmStart: filmStartRound,
     film: filmRound,
@@ -86,6 +87,13 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
     p2pmlFullOrigin: (stage) => audienceRound(stage, "p2pml", fullOrigin(options)),
     plainFullOrigin: (stage) => audienceRound(stage, "plain", fullOrigin(options)),
   },
+  traces: {
+    traces: (stage) => audienceRound(stage, "mapped", traced(options)),
+    p2pmlTraces: (stage) => audienceRound(stage, "p2pml", traced(options)),
+    plainTraces: (stage) => audienceRound(stage, "plain", traced(options)),
+    videojsTraces: (stage) => audienceRound(stage, "mapped", traced(options), "videojs"),
+    plainVideojsTraces: (stage) => audienceRound(stage, "plain", traced(options), "videojs"),
+  },
   abandon: {
     abandon: (stage) => abandonRound(stage, "mapped", durationMs),
     plainAbandon: (stage) => abandonRound(stage, "plain", durationMs),
@@ -113,23 +121,20 @@ for (const scenario of scenarios)
   for (let run = 1; run <= runs; run++)
     for (const [name, round] of Object.entries(ROUNDS[scenario])) {
       if (only && !only.includes(name)) continue;
-      const measured = await round(stage);
+      const cpuUse = watchCpu();
+      const measured = { ...(await round(stage)), ...cpuUse() };
       rounds.set(name, [...(rounds.get(name) ?? []), measured]);
       const shown = Object.entries(measured).map(([field, value]) => `${field} ${rounded(value)}`);
       console.log(`${name}, round ${run}: ${shown.join(", ")}`);
     }
 
 const results = Object.fromEntries([...rounds].map(([name, measured]) => [name, summarize(name, measured)]));
-const conditions = {
-  worstLatenessMs: stage.network.worstLatenessMs,
-  loadAverage: rounded(loadavg()[0] ?? 0),
-};
 const lastLine = JSON.stringify({
   world: { name: profileName, ...world },
   cdn,
   runs,
   ...results,
-  ...conditions,
+  worstLatenessMs: stage.network.worstLatenessMs,
 });
 // Browsers and servers exit with this process.
 process.stdout.write(`${lastLine}\n`, () => process.exit(0));

@@ -16,6 +16,17 @@ export interface PublishedSegment {
   readonly kbit: number;
 }
 
+type AudienceField =
+  | "offload"
+  | "requestRatio"
+  | "kbit"
+  | "lastKbit"
+  | "stalls"
+  | "stallMs"
+  | "firstFrameMs"
+  | "viewers"
+  | "neverStarted";
+
 /** How many of a viewer's last segments make the bit rate at the end. */
 const LAST_SEGMENTS = 5;
 
@@ -24,7 +35,7 @@ export function audienceResults(
   viewers: readonly AudienceViewer[],
   segments: ReadonlyMap<string, PublishedSegment>,
   sent: { readonly bytes: number; readonly requests: number },
-): Record<string, number> {
+): Record<AudienceField, number> {
   const find = (paths: Iterable<string>) => [...paths].flatMap((path) => segments.get(path) ?? []);
   const kbitOf = (paths: readonly string[]) => Math.round(mean(find(paths).map(({ kbit }) => kbit)));
   // A segment that a player loads twice was needed once.
@@ -42,4 +53,17 @@ export function audienceResults(
     viewers: viewers.length,
     neverStarted: viewers.length - firstFrames.length,
   };
+}
+
+/** The playback of the viewers on recorded downlinks, if there are any. */
+export function tracedResults(
+  viewers: readonly AudienceViewer[],
+  segments: ReadonlyMap<string, PublishedSegment>,
+): Record<string, number> {
+  if (viewers.length === 0) return {};
+  const { kbit, stalls, stallMs, firstFrameMs } = audienceResults(viewers, segments, {
+    bytes: 0,
+    requests: 0,
+  });
+  return { tracedKbit: kbit, tracedStalls: stalls, tracedStallMs: stallMs, tracedFirstFrameMs: firstFrameMs };
 }

@@ -2,10 +2,16 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { liveChannel } from "../live-channel.ts";
 import { type Media, openMedia } from "../media-library.ts";
-import { type AudienceViewer, audienceResults, type PublishedSegment } from "./audience-results.ts";
+import {
+  type AudienceViewer,
+  audienceResults,
+  type PublishedSegment,
+  tracedResults,
+} from "./audience-results.ts";
 import type { Audience, Seat } from "./audiences.ts";
 import { fadeWifi } from "./fading-wifi.ts";
-import { type Player, publishPlayerPage } from "./player-page.ts";
+import { type Library, type Player, publishPlayerPage } from "./player-page.ts";
+import { followTrace } from "./recorded-link.ts";
 import { type InternetStage, type Measurements, SETTLE_MS } from "./stage.ts";
 import { LIVE } from "./video-rounds.ts";
 import type { Tab, Visitor } from "./visitor.ts";
@@ -22,11 +28,12 @@ export async function audienceRound(
   stage: InternetStage,
   player: Player,
   audience: Audience,
+  library: Library = "hls",
 ): Promise<Measurements> {
   const { site, network, world } = stage;
   const folder = site.newFolder(player === "mapped");
   const media = await openStream(audience);
-  const stream = { folder, player, playlist: `${folder}/master.m3u8` };
+  const stream = { folder, player, library, playlist: `${folder}/master.m3u8` };
   site.publish(stream.playlist, media.files.get("master.m3u8") ?? "");
 
   const places = [];
@@ -58,16 +65,21 @@ export async function audienceRound(
 
   const ended = new AbortController();
   const fades = audience.hasFadingWifi ? places.map(({ wifi }) => fadeWifi(network, wifi, ended.signal)) : [];
-  const viewers = (await Promise.all(places.map(watchInTurn))).flat();
+  const traces = places.map(
+    ({ seat: { trace, arrivalMs }, wifi: { home } }) =>
+      trace && followTrace(network, { home, trace, startMs: arrivalMs }, ended.signal),
+  );
+  const bySeat = await Promise.all(places.map(watchInTurn));
   ended.abort();
-  await Promise.all([...fades, ...channels.map((channel) => channel.stop()), liftLimit?.()]);
+  await Promise.all([...fades, ...traces, ...channels.map((channel) => channel.stop()), liftLimit?.()]);
   for (const { wifi } of places) await network.setRates(wifi.home, world);
   await pause(SETTLE_MS);
 
   const segments = segmentsOf(media, folder);
   const filter = { paths: [...segments.keys()] };
   const sent = { bytes: site.sentBytes(filter), requests: site.requestCount(filter) };
-  return audienceResults(viewers, segments, sent);
+  const onTraces = bySeat.filter((_, index) => audience.seats[index]?.trace).flat();
+  return { ...audienceResults(bySeat.flat(), segments, sent), ...tracedResults(onTraces, segments) };
 }
 
 function openStream({ kbits, segmentSeconds, durationMs }: Audience): Promise<Media> {

@@ -1,3 +1,4 @@
+import type { Trace } from "../../../test/simulator/audience/traces.ts";
 import type { InternetOptions } from "./options.ts";
 
 /** A home, whose viewers follow each other without a pause. Times are from the start of the round. */
@@ -7,6 +8,8 @@ export interface Seat {
   readonly arrivalMs: number;
   /** When each of its viewers leaves. */
   readonly departuresMs: readonly number[];
+  /** Its downlink, from its arrival on. */
+  readonly trace?: Trace;
 }
 
 /** A live stream with ABR, and who watches it. */
@@ -56,4 +59,20 @@ export function fullOrigin({ durationMs = 80_000, segmentSeconds, world }: Inter
     }),
   );
   return { kbits: [200, 600, 1500], segmentSeconds, durationMs, seats, hasFadingWifi: false, egressMbit: 3 };
+}
+
+const STEADY_SEATS = 2;
+
+/** A viewer for each recorded downlink, beside two on steady links, who join first. */
+export function traced({ durationMs = 120_000, segmentSeconds, world, traces }: InternetOptions): Audience {
+  const seats = [...Array<undefined>(STEADY_SEATS), ...traces].map(
+    (trace, index): Seat => ({
+      upMbit: world.upMbit,
+      uploads: true,
+      arrivalMs: index * 1000,
+      departuresMs: [durationMs],
+      ...(trace && { trace }),
+    }),
+  );
+  return { kbits: [300, 750, 1500], segmentSeconds, durationMs, seats, hasFadingWifi: false };
 }

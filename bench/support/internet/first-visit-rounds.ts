@@ -1,3 +1,4 @@
+import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +13,7 @@ import { constantRate, MEDIA_CACHE, runFfmpeg } from "../ffmpeg.ts";
 import { mean, sum } from "../results.ts";
 import { SIGNAL_URL, SITE_URL } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD, SETTLE_MS } from "./stage.ts";
-import type { Tab } from "./visitor.ts";
+import { type Tab, Visitor } from "./visitor.ts";
 
 const BUNDLE_BYTES = 100_000_000;
 const BUNDLE_HOLDERS = 3;
@@ -80,8 +81,8 @@ class PreparedPage {
   }
 
   /** A first visit. `originBytes`: of the file, by nginx's log. */
-  async visit<Seen>(name: "plain" | "rivulet", look: (page: Page) => Promise<Seen>) {
-    const visitor = await this.#stage.visitor(0);
+  async visit<Seen>(name: "plain" | "rivulet", look: (page: Page) => Promise<Seen>, given?: Visitor) {
+    const visitor = given ?? (await this.#stage.visitor(0));
     const sent = () => this.#stage.site.sentBytes({ paths: [this.#file], address: visitor.address });
     const [tab, before] = [await visitor.newTab(), sent()];
     await pause(3 * SETTLE_MS);
@@ -108,12 +109,14 @@ interface BundleOptions {
   readonly settings?: readonly string[];
   /** The file is machine code, stored in Brotli, and sent with a Content-Encoding. */
   readonly isCompressed?: boolean;
+  /** The visitor has one core, which another program keeps busy. */
+  readonly isBusy?: boolean;
 }
 
 /** A page fetches 100 MB as it opens, while three earlier visitors have the file. */
 export async function bundleRound(
   stage: InternetStage,
-  { settings, isCompressed }: BundleOptions = {},
+  { settings, isCompressed, isBusy }: BundleOptions = {},
 ): Promise<Measurements> {
   const name = isCompressed ? "game.data.br" : "game.data";
   const bytes = isCompressed ? compressedCode() : randomBytes(BUNDLE_BYTES);
@@ -124,9 +127,12 @@ export async function bundleRound(
   </script>`;
   const site = await PreparedPage.publish(stage, { bodyOf, name, bytes }, settings);
   await site.addHolders(BUNDLE_HOLDERS, isCompressed ? "/.decoded" : "");
-  const plain = await site.visit("plain", (page) => numberIn(page, "window.doneMs"));
+  const device = isBusy ? await busyDevice(stage) : undefined;
+  const doneMs = (page: Page) => numberIn(page, "window.doneMs");
+  const plain = await site.visit("plain", doneMs, device?.visitor);
   const uploadedBefore = await site.uploadedBytes();
-  const shared = await site.visit("rivulet", (page) => numberIn(page, "window.doneMs"));
+  const shared = await site.visit("rivulet", doneMs, device?.visitor);
+  await device?.close();
   const uploadedBytes = (await site.uploadedBytes()) - uploadedBefore;
   await site.close();
   return {
@@ -135,6 +141,21 @@ export async function bundleRound(
     timeRatio: shared.seen / plain.seen,
     offload: 1 - shared.originBytes / plain.originBytes,
     uploadedPerSavedByte: uploadedBytes / Math.max(1, plain.originBytes - shared.originBytes),
+  };
+}
+
+async function busyDevice({
+  network,
+  site,
+}: InternetStage): Promise<{ visitor: Visitor; close(): Promise<void> }> {
+  const visitor = await Visitor.launch(network.addHome(), site, "0");
+  const loop = spawn("taskset", ["-c", "0", "sh", "-c", "while :; do :; done"]);
+  return {
+    visitor,
+    close: () => {
+      loop.kill();
+      return visitor.close();
+    },
   };
 }
 

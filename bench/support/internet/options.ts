@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
-import { oneOf, positiveInteger, someOf } from "../arguments.ts";
+import { readTraces, type Trace } from "../../../test/simulator/audience/traces.ts";
+import { oneOf, positiveInteger, positiveIntegers, someOf } from "../arguments.ts";
 import { type NetworkProfile, PROFILE_NAMES, PROFILES, type ProfileName } from "./profiles.ts";
 
 const SCENARIOS = [
@@ -13,6 +14,7 @@ const SCENARIOS = [
   "weak",
   "evening",
   "full-origin",
+  "traces",
   "abandon",
   "visitor",
 ] as const;
@@ -42,11 +44,13 @@ export interface InternetOptions {
   readonly withService: boolean;
   /** Whether it is also played with P2P Media Loader. */
   readonly withP2pml: boolean;
-  /** How long `evening`, `full-origin`, `abandon` and the TV of `weak` last; undefined: each as long as by default. */
+  /** How long `evening`, `full-origin`, `traces`, `abandon` and the TV of `weak` last; undefined: each as long as by default. */
   readonly durationMs: number | undefined;
   readonly segmentSeconds: number;
   /** A factor for the bit rates and uplinks of `evening`. */
   readonly scale: number;
+  /** The downlinks of `traces`. */
+  readonly traces: readonly Trace[];
 }
 
 export const USAGE = `npm run bench -- internet [SCENARIO,…] [OPTIONS]: ${SCENARIOS.join(", ")} (page,vod). Linux, as root.
@@ -59,9 +63,11 @@ Options:
   --plain         vod and live: also play without Rivulet
   --service       vod, live and office: also play with the manifest service, and no manifest
   --p2pml         vod and live: also play with P2P Media Loader
-  --seconds S     the duration of evening (120), full-origin (80) and weak's tv (300); a viewer's stay in abandon (30)
-  --segment S     evening and full-origin: the duration of a segment (4)
+  --seconds S     the duration of evening and traces (120), full-origin (80) and weak's tv (300); a viewer's stay in abandon (30)
+  --segment S     evening, full-origin and traces: the duration of a segment (4)
   --scale FACTOR  evening: multiplies all bit rates and uplinks, by at most 1 (1)
+  --traces FILE   traces: a JSON list of downlinks, each a list of kbit/s for each second
+  --pick N,…      traces: those of the file to use, counted from 1 (1,2,3)
 These override the profile:
   --rtt MS        round-trip time between two homes
   --down MBIT     a home's downlink
@@ -85,6 +91,8 @@ export function internetOptions(args: readonly string[]): InternetOptions {
       seconds: { type: "string" },
       segment: { type: "string", default: "4" },
       scale: { type: "string", default: "1" },
+      traces: { type: "string" },
+      pick: { type: "string", default: "1,2,3" },
       rtt: { type: "string" },
       down: { type: "string" },
       up: { type: "string" },
@@ -94,8 +102,9 @@ export function internetOptions(args: readonly string[]): InternetOptions {
   });
   const profileName = oneOf(values.world, PROFILE_NAMES);
   const { rtt, down, up, loss, queue } = values;
+  const scenarios = someOf(positionals.join(",") || "page,vod", SCENARIOS);
   return {
-    scenarios: someOf(positionals.join(",") || "page,vod", SCENARIOS),
+    scenarios,
     profileName,
     world: {
       ...PROFILES[profileName],
@@ -115,7 +124,18 @@ export function internetOptions(args: readonly string[]): InternetOptions {
     durationMs: values.seconds === undefined ? undefined : positiveInteger(values.seconds) * 1000,
     segmentSeconds: positiveInteger(values.segment),
     scale: factor(values.scale),
+    traces: scenarios.includes("traces") ? pickedTraces(values.traces, values.pick) : [],
   };
+}
+
+function pickedTraces(file: string | undefined, pick: string): Trace[] {
+  if (file === undefined) throw new Error("The scenario traces needs --traces FILE.");
+  const all = readTraces(file);
+  return positiveIntegers(pick).map((number) => {
+    const trace = all[number - 1];
+    if (!trace) throw new Error(`--pick names trace ${number}, but ${file} has only ${all.length}.`);
+    return trace;
+  });
 }
 
 function frameOf(text: string): Frame {

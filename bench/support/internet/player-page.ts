@@ -10,6 +10,7 @@ import { type Site, STUN_URL, scriptTag, TRACKER_PORT, TRACKER_URL } from "./sit
 import { PAGE_HEAD } from "./stage.ts";
 
 export const HLS = new URL("../../../node_modules/hls.js/dist/hls.min.js", import.meta.url);
+const VIDEOJS = new URL("../../../node_modules/video.js/dist/video.min.js", import.meta.url);
 
 /**
  * `service`: Rivulet without a manifest. What the manifest service fetches counts as origin traffic. `mapped`: with `--origin-map`.
@@ -17,10 +18,14 @@ export const HLS = new URL("../../../node_modules/hls.js/dist/hls.min.js", impor
  */
 export type Player = "rivulet" | "service" | "mapped" | "p2pml" | "plain";
 
+export type Library = "hls" | "videojs";
+
 export interface Stream {
   readonly folder: string;
   readonly player: Player;
   readonly playlist: string;
+  /** Default: hls.js, the only one of the two that P2P Media Loader supports. */
+  readonly library?: Library;
   /** For the player `rivulet`. */
   readonly manifest?: string;
   /** Further attributes of Rivulet's script tag. */
@@ -30,26 +35,26 @@ export interface Stream {
 /** It serves all rounds, and ends with the process. */
 let tracker: Promise<RunningTracker> | undefined;
 
-/** Publishes a page that plays the stream in hls.js, and returns its path. */
+/** Publishes a page that plays the stream, and returns its path. */
 export async function publishPlayerPage(
   site: Site,
   stream: Stream,
   { uploads = true } = {},
 ): Promise<string> {
-  const { folder, player, playlist } = stream;
+  const { folder, player, playlist, library = "hls" } = stream;
   const isP2pml = player === "p2pml";
   if (isP2pml) {
     tracker ??= startBittorrentTracker(TRACKER_PORT);
     await tracker;
   }
-  const script = isP2pml ? "p2pml-player" : "player";
+  const script = isP2pml ? "p2pml-player" : { hls: "player", videojs: "videojs-player" }[library];
   const bundle = await bundlePage(new URL(`page/${script}.ts`, import.meta.url), P2P_MEDIA_LOADER);
   site.publish(`/${script}.js`, (await transform(bundle, { minify: true })).code);
-  site.publish("/hls.min.js", readFileSync(HLS));
+  site.publish(`/${library}.min.js`, readFileSync({ hls: HLS, videojs: VIDEOJS }[library]));
   const path = `${folder}${uploads ? "" : "-no-upload"}.html`;
   site.publish(
     path,
-    `${PAGE_HEAD}<video muted autoplay></video><script src="/hls.min.js"></script>
+    `${PAGE_HEAD}<video muted autoplay></video><script src="/${library}.min.js"></script>
     ${isP2pml ? p2pmlSettings(uploads) : rivuletTags(site, stream, uploads)}
     <script type="module" src="/${script}.js"></script>`,
   );
@@ -59,12 +64,12 @@ export async function publishPlayerPage(
 /** Those of the README. */
 function rivuletTags(
   { cdnUrl }: Site,
-  { player, manifest, attributes = "" }: Stream,
+  { player, manifest, attributes = "", library = "hls" }: Stream,
   uploads: boolean,
 ): string {
   if (player === "plain") return "";
   const all = `${attributes} ${uploads ? "" : 'data-upload="off"'}`;
-  return `${scriptTag(player === "rivulet" ? cdnUrl + manifest : undefined, all)}<script src="/rivulet-hls.js"></script>`;
+  return `${scriptTag(player === "rivulet" ? cdnUrl + manifest : undefined, all)}<script src="/rivulet-${library}.js"></script>`;
 }
 
 /** Its defaults, except for the servers, which are public third-party ones. */

@@ -1,5 +1,6 @@
 import type Hls from "hls.js";
 import type { HandedSegment } from "./hash-segments.ts";
+import { type Stalls, StallWatch } from "./stall-watch.ts";
 
 /** An engine's peer stats. */
 export interface Traffic {
@@ -11,12 +12,7 @@ export interface Traffic {
 }
 
 /** How one viewer fared so far. */
-export interface PlayerReport {
-  /** From navigation to the first frame that was shown, ms; null before that. */
-  readonly firstFrameMs: number | null;
-  /** How often playback stood still after the first frame, and for how long together. */
-  readonly stalls: number;
-  readonly stallMs: number;
+export interface PlayerReport extends Stalls {
   /** How often hls.js itself reported a stall. */
   readonly reportedStalls: number;
   readonly bufferedToEnd: boolean;
@@ -36,28 +32,23 @@ export class PlayerWatch {
   readonly #video: HTMLVideoElement;
   readonly #errors: string[] = [];
   readonly #latencies: number[] = [];
-  #firstFrameMs: number | null = null;
-  #stalls = 0;
-  #stallMs = 0;
-  #stalledSince: number | null = null;
+  readonly #stalls: StallWatch;
   #reportedStalls = 0;
   #bufferedToEnd = false;
 
   constructor(library: typeof Hls, hls: Hls, video: HTMLVideoElement) {
     this.#video = video;
-    video.requestVideoFrameCallback((now) => {
-      this.#firstFrameMs = now;
+    this.#stalls = new StallWatch(video);
+    video.requestVideoFrameCallback(() => {
       if (hls.latestLevelDetails?.live)
         setInterval(() => this.#latencies.push(hls.latency), LATENCY_EVERY_MS);
     });
-    video.addEventListener("waiting", () => this.#stalled());
-    video.addEventListener("playing", () => this.#moving());
     const { Events, ErrorDetails } = library;
     hls.on(Events.BUFFERED_TO_END, () => {
       this.#bufferedToEnd = true;
     });
     hls.on(Events.ERROR, (_, { details, fatal }) => {
-      if (details === ErrorDetails.BUFFER_STALLED_ERROR && this.#firstFrameMs !== null)
+      if (details === ErrorDetails.BUFFER_STALLED_ERROR && this.#stalls.report().firstFrameMs !== null)
         this.#reportedStalls++;
       else this.#errors.push(fatal ? `fatal ${details}` : details);
     });
@@ -66,11 +57,8 @@ export class PlayerWatch {
   report(traffic: Traffic | undefined, segments: readonly HandedSegment[]): PlayerReport {
     const { buffered, currentTime } = this.#video;
     const end = buffered.length > 0 ? buffered.end(buffered.length - 1) : 0;
-    const standing = this.#stalledSince === null ? 0 : performance.now() - this.#stalledSince;
     return {
-      firstFrameMs: this.#firstFrameMs,
-      stalls: this.#stalls,
-      stallMs: this.#stallMs + standing,
+      ...this.#stalls.report(),
       reportedStalls: this.#reportedStalls,
       bufferedToEnd: this.#bufferedToEnd,
       position: currentTime,
@@ -80,19 +68,6 @@ export class PlayerWatch {
       traffic: traffic && { ...traffic },
       segments,
     };
-  }
-
-  #stalled(): void {
-    if (this.#firstFrameMs === null || this.#video.seeking || this.#video.ended) return;
-    if (this.#stalledSince !== null) return;
-    this.#stalls++;
-    this.#stalledSince = performance.now();
-  }
-
-  #moving(): void {
-    if (this.#stalledSince === null) return;
-    this.#stallMs += performance.now() - this.#stalledSince;
-    this.#stalledSince = null;
   }
 }
 
