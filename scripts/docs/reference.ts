@@ -15,6 +15,7 @@ const WRITTEN = {
   "page-behaviour": "What a page requests and keeps",
   "manifest-service": "Limits of the manifest service",
   tokens: "Tokens",
+  browsers: "Browser support",
 };
 export const WRITTEN_PAGES = Object.keys(WRITTEN).map((name) => `${FOLDER}/${name}.md`);
 
