@@ -16,6 +16,7 @@ const WRITTEN = {
   "manifest-service": "Limits of the manifest service",
   tokens: "Tokens",
   browsers: "Browser support",
+  adapters: "Players in detail",
 };
 export const WRITTEN_PAGES = Object.keys(WRITTEN).map((name) => `${FOLDER}/${name}.md`);
 
