@@ -17,6 +17,8 @@ const WRITTEN = {
   tokens: "Tokens",
   browsers: "Browser support",
   adapters: "Players in detail",
+  "share-details": "File sharing in detail",
+  ipfs: "IPFS in detail",
 };
 export const WRITTEN_PAGES = Object.keys(WRITTEN).map((name) => `${FOLDER}/${name}.md`);
 
