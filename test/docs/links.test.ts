@@ -53,8 +53,15 @@ test("every page and anchor that a message or comment names is there", () => {
 });
 
 test("the README has at most 1,000 words", () => {
-  const words = readFileSync(join(root, "README.md"), "utf8").match(/\S+/g)?.length ?? 0;
+  const words = wordsIn("README.md");
   assert.ok(words <= 1000, `It has ${words} words.`);
+});
+
+test("the guides have at most 43,000 words", () => {
+  const guides = files.filter((file) => /^docs\/(?!reference\/).*\.md$/.test(file));
+  assert.ok(guides.includes("docs/signaling/turn.md"));
+  const words = guides.reduce((sum, guide) => sum + wordsIn(guide), 0);
+  assert.ok(words <= 43_000, `They have ${words} words. Move details for look-up to docs/reference.`);
 });
 
 test("headings have the anchors that GitHub gives them", () => {
@@ -68,6 +75,10 @@ interface Page {
   readonly anchors: ReadonlySet<string>;
   /** What it has in backticks, and in blocks of commands. */
   readonly code: readonly string[];
+}
+
+function wordsIn(file: string): number {
+  return readFileSync(join(root, file), "utf8").match(/\S+/g)?.length ?? 0;
 }
 
 function readPage(file: string): Page {
