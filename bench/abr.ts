@@ -127,7 +127,8 @@ printTable(
     ...FIELDS.map((field) => medianAndRange(valuesOf(one, field))),
   ]),
 );
-const results = viewings.map((one) =>
-  Object.assign({ ...one }, ...FIELDS.map((field) => metric(field, valuesOf(one, field)))),
-);
-console.log(JSON.stringify({ bench: "abr", runs, results }));
+const results = viewings.map((one) => [
+  `${one.player}.${one.variant}`,
+  Object.assign({}, ...FIELDS.map((field) => metric(field, valuesOf(one, field)))),
+]);
+console.log(JSON.stringify({ bench: "abr", runs, ...Object.fromEntries(results) }));

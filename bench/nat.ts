@@ -43,6 +43,6 @@ for (const [name, given] of cases) {
   console.log(name, JSON.stringify(result), ...wrong.map((field) => `EXPECTED ${field}: ${given[field]}`));
 }
 // The servers exit with this process.
-process.stdout.write(`${JSON.stringify({ browser, ...results })}\n`, () =>
+process.stdout.write(`${JSON.stringify({ browser, cases: cases.length, unexpected, ...results })}\n`, () =>
   process.exit(unexpected > 0 ? 1 : 0),
 );

@@ -1,6 +1,7 @@
 // npm run sim -- SCENARIO, goals or ablation: see test/simulator/README.md.
 import { spawnSync } from "node:child_process";
-import { join } from "node:path";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { root } from "./root.mjs";
 import { SetupError } from "./setup/download.mjs";
 import { ensureInstalled } from "./setup/ensure.mjs";
@@ -44,7 +45,7 @@ async function bundle() {
   }
   // Threads load the bundle when they start, so another command must not replace it.
   const outfile = join(root, `node_modules/.cache/rivulet/sim-${folder}.mjs`);
-  await build({
+  const { outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: [`test/simulator/${folder}/main.ts`],
     outfile,
@@ -56,6 +57,11 @@ async function bundle() {
     plugins,
     sourcemap: "inline",
     logLevel: "error",
+    write: false,
   });
+  // Another simulation may be reading it.
+  mkdirSync(dirname(outfile), { recursive: true });
+  writeFileSync(`${outfile}.${process.pid}`, outputFiles[0].contents);
+  renameSync(`${outfile}.${process.pid}`, outfile);
   return outfile;
 }

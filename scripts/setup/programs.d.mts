@@ -27,3 +27,4 @@ export const CHROMIUM_ARGS: readonly string[];
 export function findProgram(name: ProgramName): string | undefined;
 export function isExecutable(file: string): boolean;
 export function program(name: ProgramName): string;
+export function ensureProgram(name: ProgramName): string;

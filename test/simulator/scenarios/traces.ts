@@ -35,6 +35,7 @@ export function tracedMetrics(shared: readonly TracedResult[], plain: readonly T
       meaning: "beyond 1.1 × the time without Rivulet",
     },
     { name: "kbit", value: meanOf(shared, "kbit"), meaning: "their mean video bit rate" },
+    { name: "kbitNone", value: meanOf(plain, "kbit"), meaning: "the same without Rivulet" },
     {
       name: "kbitOverNone",
       value: meanOf(shared, "kbit") / meanOf(plain, "kbit"),
