@@ -3,8 +3,9 @@ import { readArguments, someOf } from "./support/arguments.ts";
 import { watchCpu } from "./support/cpu-watch.ts";
 import { audienceRound } from "./support/internet/audience-round.ts";
 import { evening, fullOrigin, traced } from "./support/internet/audiences.ts";
+import { bundleRound, returnRound } from "./support/internet/bundle-rounds.ts";
 import { channelRound } from "./support/internet/channel-round.ts";
-import { bundleRound, filmRound, filmStartRound } from "./support/internet/first-visit-rounds.ts";
+import { filmRound, filmStartRound } from "./support/internet/film-rounds.ts";
 import { lowLatencyRound } from "./support/internet/low-latency-round.ts";
 import { PRIVATE_FILES } from "./support/internet/network.ts";
 import { officeRound } from "./support/internet/office-round.ts";
@@ -14,7 +15,13 @@ import { unmetRequirement } from "./support/internet/requirements.ts";
 import { InternetStage, type Measurements } from "./support/internet/stage.ts";
 import { tvRound } from "./support/internet/tv-round.ts";
 import { abandonRound, liveRound, vodRound } from "./support/internet/video-rounds.ts";
-import { DESKTOP, PHONE, playbackRound, startRound } from "./support/internet/visitor-cost-rounds.ts";
+import {
+  DESKTOP,
+  longVideoRound,
+  PHONE,
+  playbackRound,
+  startRound,
+} from "./support/internet/visitor-cost-rounds.ts";
 import { weakRound } from "./support/internet/weak-round.ts";
 import { enterNamespaces } from "./support/namespaces.ts";
 import { medianAndRange, metric, printTable, rounded } from "./support/results.ts";
@@ -34,6 +41,7 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
     slowBundle: (stage) => bundleRound(stage, { settings: ["min-bytes-per-second=2000000"] }),
     busyBundle: (stage) => bundleRound(stage, { isBusy: true }),
     brotliBundle: (stage) => bundleRound(stage, { isCompressed: true }),
+    returning: returnRound,
     filmStart: filmStartRound,
     film: filmRound,
   },
@@ -102,6 +110,7 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
     desktopStart: (stage) => startRound(stage, DESKTOP),
     phoneStart: (stage) => startRound(stage, PHONE),
     playback: playbackRound,
+    longVideo: longVideoRound,
   },
 };
 

@@ -20,6 +20,12 @@ const VIDEO: MediaRecipe = {
   isNoise: true,
   renditions: [{ name: "main", width: 320, height: 180, videoBitsPerSecond: 2_000_000 }],
 };
+/** 128 MB, of which a lone page stores all but the start. */
+const LONG_VIDEO: MediaRecipe = {
+  ...VIDEO,
+  segments: 64,
+  renditions: [{ name: "main", width: 480, height: 270, videoBitsPerSecond: 4_000_000 }],
+};
 const BUFFERED_WITHIN_MS = 90_000;
 const AFTER_FIRST_FRAME_MS = 2000;
 const PLAYBACK = { durationMs: 60_000, sampleMs: 5000, staggerMs: 2000 };
@@ -39,6 +45,7 @@ interface Variant {
   readonly name: string;
   readonly player: Player;
   readonly hasPeer: boolean;
+  readonly video?: MediaRecipe;
 }
 
 const PLAIN: Variant = { name: "plain", player: "plain", hasPeer: false };
@@ -65,15 +72,12 @@ export async function startRound(stage: InternetStage, { slowdown, rates }: Devi
     const firstFrameMs = (await page.evaluate(() => window.bench.report())).firstFrameMs ?? 0;
     plainMs ||= firstFrameMs;
     await Promise.all([visitor.close(), seeder?.close()]);
-    const scripts = stage.site
-      .responses()
-      .filter(({ address, path }) => address === visitor.address && path.endsWith(".js"));
     measured.push(
       named(variant, {
         FirstFrameMs: Math.round(firstFrameMs),
         ...(variant !== PLAIN && { FirstFrameRatio: firstFrameMs / plainMs }),
         MainThreadMs: Math.round(1000 * mainThreadSeconds),
-        ScriptKB: sum(scripts.map(({ bodyBytes }) => bodyBytes)) / 1000,
+        ScriptKB: scriptKb(stage, visitor),
       }),
     );
   }
@@ -94,6 +98,28 @@ export async function playbackRound(stage: InternetStage): Promise<Measurements>
   return Object.assign({}, ...measured);
 }
 
+/** A lone viewer loads a long video to its end, as fast as the link allows. */
+export async function longVideoRound(stage: InternetStage): Promise<Measurements> {
+  const measured: Measurements[] = [];
+  for (const variant of [PLAIN, ALONE, { ...P2PML, hasPeer: false }]) {
+    const { path, visitor, page } = await prepareVisit(stage, { ...variant, video: LONG_VIDEO }, 0);
+    await page.goto(SITE_URL + path);
+    await bufferToEnd(page);
+    await pause(3 * SETTLE_MS);
+    const ProfileMB = folderBytes(visitor.profile) / 1e6;
+    await visitor.close();
+    measured.push(named(variant, { ProfileMB, ScriptKB: scriptKb(stage, visitor) }));
+  }
+  return Object.assign({}, ...measured);
+}
+
+function scriptKb({ site }: InternetStage, visitor: Visitor): number {
+  const scripts = site
+    .responses()
+    .filter(({ address, path }) => address === visitor.address && path.endsWith(".js"));
+  return sum(scripts.map(({ bodyBytes }) => bodyBytes)) / 1000;
+}
+
 interface Visit {
   readonly variant: Variant;
   /** Of the player's page. */
@@ -110,9 +136,9 @@ interface Visit {
 /** `homeIndex`: the peers' home. */
 async function prepareVisit(stage: InternetStage, variant: Variant, homeIndex: number): Promise<Visit> {
   const { site, network } = stage;
-  const { player, hasPeer } = variant;
+  const { player, hasPeer, video = VIDEO } = variant;
   const { stream, segments } = await publishVideo(site, player, {
-    media: await openMedia(VIDEO),
+    media: await openMedia(video),
     segments: undefined,
     playlist: "master",
   });
@@ -127,8 +153,13 @@ async function prepareVisit(stage: InternetStage, variant: Variant, homeIndex: n
 async function openSeeder(neighbour: Visitor, path: string): Promise<Tab> {
   const tab = await neighbour.newTab();
   await tab.visit(path);
-  // P2P Media Loader loads only a little ahead of the playhead.
-  await tab.page.waitForFunction(
+  await bufferToEnd(tab.page);
+  return tab;
+}
+
+/** Plays fast, because P2P Media Loader loads only a little ahead of the playhead. */
+async function bufferToEnd(page: Page): Promise<void> {
+  await page.waitForFunction(
     () => {
       const video = document.querySelector("video");
       const { bufferedToEnd } = window.bench.report();
@@ -138,7 +169,6 @@ async function openSeeder(neighbour: Visitor, path: string): Promise<Tab> {
     },
     { polling: 200, timeout: BUFFERED_WITHIN_MS },
   );
-  return tab;
 }
 
 /** The visitor downloads from the seeder. Halfway through, a new viewer replaces that one, and downloads from the visitor. */
