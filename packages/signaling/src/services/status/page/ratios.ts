@@ -1,4 +1,4 @@
-import type { Step, Totals } from "../../../monitoring/status.ts";
+import type { AudienceStatus, Step, Totals } from "../../../monitoring/status.ts";
 
 type Sources = Pick<Step, "originDecodedBytes" | "peerBytes" | "storeBytes">;
 
@@ -17,6 +17,11 @@ export function deliveredBytes({ originDecodedBytes, peerBytes, storeBytes }: So
 /** As `stats.offloadRatio` of a page. */
 export function offload(sources: Sources): number | undefined {
   return ratio(sources.peerBytes, deliveredBytes(sources));
+}
+
+/** Whether peers have delivered on any site. Its owner then needs no advice on how to test. */
+export function isSharing({ sites }: AudienceStatus): boolean {
+  return sites.some(({ totals }) => totals.peerBytes > 0);
 }
 
 export function stalledShare({

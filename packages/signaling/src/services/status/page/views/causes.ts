@@ -2,15 +2,17 @@ import { adviceForAudience, CAUSES, type CauseName, rankCauses } from "@rivulet/
 import { h } from "preact";
 import type { AudienceStatus } from "../../../../monitoring/status.ts";
 import { count, counted } from "../format.ts";
+import { isSharing } from "../ratios.ts";
 import { card, type View } from "./parts.ts";
 
 /** What the consoles of the open pages say. */
-export function causesView({ causes = {}, totals }: AudienceStatus): View {
+export function causesView(status: AudienceStatus): View {
+  const { causes = {}, totals } = status;
   const viewersOf = (cause: string) => causes[cause as CauseName] ?? 0;
-  // A browser without WebRTC is no mistake, and the totals count it.
-  const found = CAUSES.filter((cause) => cause !== "no-webrtc" && viewersOf(cause) > 0).map(
-    adviceForAudience,
-  );
+  // A browser without WebRTC is no mistake, and the totals count it. A second tab is one only in a test.
+  const isMistake = (cause: CauseName) =>
+    cause !== "no-webrtc" && !(cause === "own-tabs" && isSharing(status));
+  const found = CAUSES.filter((cause) => isMistake(cause) && viewersOf(cause) > 0).map(adviceForAudience);
   const rows = rankCauses({ found })
     .sort((a, b) => viewersOf(b.cause) - viewersOf(a.cause))
     .map(({ cause, why, fix }) =>

@@ -35,7 +35,7 @@ export function dashboardView({ status, failure }: State & { type: "status" }, a
           verdictView(status),
           totalsView(status),
           historyView(status),
-          reasonsView(totals),
+          reasonsView(status),
           qualityView(totals),
         ],
     service && status.selection.site === undefined && serviceView(service),
