@@ -59,6 +59,14 @@ test("the example react-share sends a note from a dialog, across routes, to a vi
   await sender.page.locator("::-p-text(Send this note)").click();
   const link = await createLink(sender.page);
   assert.match(link, new RegExp(`^${url}#/\\?share=[\\w-]{44}$`));
+  for (const [width, height] of [
+    [1280, 720],
+    [390, 664],
+  ] as const) {
+    await sender.page.setViewport({ width, height });
+    const code = await sender.page.waitForSelector(">>> .qr");
+    assert.ok(await code?.isIntersectingViewport({ threshold: 1 }), `The QR code is cut off at ${width} px.`);
+  }
   for (const label of ["Close", "Home"]) await sender.page.locator(`::-p-text(${label})`).click();
   await sender.page.waitForFunction("document.body.innerText.includes('Files: sending')");
 
