@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,6 +7,14 @@ import { root } from "../../scripts/root.mjs";
 /** Reads a file by its path from the repository's root. */
 export function read(file: string): string {
   return readFileSync(join(root, file), "utf8");
+}
+
+/** The code blocks below a heading, up to the next one. */
+export function blocksOf(page: string, heading: string): string[] {
+  const [section = ""] = new RegExp(`^#+ ${heading}$.*?^##`, "ms").exec(read(page)) ?? [];
+  const blocks = Array.from(section.matchAll(/```\w+\n(.*?)\n```/gs), ([, code = ""]) => code);
+  assert.ok(blocks.length > 0, `${page} has no code below "${heading}".`);
+  return blocks;
 }
 
 /** The files that match a git pathspec, committed or not. */

@@ -9,6 +9,7 @@ import { projectWith, release, typeIn } from "#test/support/project.ts";
 import { program } from "../../scripts/setup/programs.mjs";
 import { openHoldingProxy } from "./support/holding-proxy.ts";
 import { keepRunning } from "./support/running.ts";
+import { followServerGuide } from "./support/service.ts";
 import { watchTwice } from "./support/two-viewers.ts";
 
 test("docs/start.md works as printed, with this machine's ports and hosts", async (t) => {
@@ -54,4 +55,8 @@ test("docs/start.md works as printed, with this machine's ports and hosts", asyn
   await typeIn(folder, next());
   await waitForStats(second, ({ peers }) => peers.length === 0, 60);
   assert.deepEqual(blocks, []);
+
+  await t.test("from the tarballs too, docs/server.md leads to a service", async (step) => {
+    await followServerGuide(step, folder);
+  });
 });

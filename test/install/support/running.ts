@@ -32,17 +32,23 @@ export async function keepRunning(
   await waitFor(look, { until, seconds: 300, otherwise: `\`${line}\` is not ready` });
 }
 
-/**
- * A new visitor, who stays until the test ends. `script` runs before the page's own.
- * `complaints`: Rivulet's console lines, uncaught errors and Vue's mismatches.
- */
-export async function visit(context: TestContext, url: string, script?: string) {
+/** A cache and a storage of their own, until the test ends. */
+export async function newProfile(context: TestContext): Promise<BrowserContext> {
   const own: BrowserContext[] = [];
   const chromium = await shareChromium(own);
   context.after(() => chromium.close());
-  const visitor = await chromium.browser.createBrowserContext();
-  own.push(visitor);
-  const { page, consoleLines } = await watchedPage(visitor);
+  const profile = await chromium.browser.createBrowserContext();
+  own.push(profile);
+  return profile;
+}
+
+/**
+ * A visitor who stays until the test ends, and is new unless `profile` is given. `script` runs before the page's own.
+ * `complaints`: Rivulet's console lines, uncaught errors and Vue's mismatches.
+ */
+export async function visit(context: TestContext, url: string, script?: string, profile?: BrowserContext) {
+  const { page, consoleLines } = await watchedPage(profile ?? (await newProfile(context)));
+  if (profile) context.after(() => page.close());
   if (script) await page.evaluateOnNewDocument(script);
   await page.goto(url);
   return {
