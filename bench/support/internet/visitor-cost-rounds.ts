@@ -157,13 +157,13 @@ async function openSeeder(neighbour: Visitor, path: string): Promise<Tab> {
   return tab;
 }
 
-/** Plays fast, because P2P Media Loader loads only a little ahead of the playhead. */
+/** Follows the end of the buffer, which players keep short. At a higher speed, Rivulet would find no bandwidth to spare. */
 async function bufferToEnd(page: Page): Promise<void> {
   await page.waitForFunction(
     () => {
       const video = document.querySelector("video");
-      const { bufferedToEnd } = window.bench.report();
-      if (video) video.playbackRate = 16;
+      const { bufferedToEnd, bufferedSeconds } = window.bench.report();
+      if (video && bufferedSeconds > 2) video.currentTime += bufferedSeconds - 1;
       if (bufferedToEnd) video?.pause();
       return bufferedToEnd;
     },
