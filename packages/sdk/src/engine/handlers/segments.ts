@@ -6,7 +6,7 @@ import type { Want } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
 import { blockOf, blocksOf } from "../transfer/expected-blocks.ts";
-import type { OriginRun } from "../transfer/origin-plan.ts";
+import type { OriginRun } from "../transfer/origin-runs.ts";
 import { blockTurnsMs, isRush } from "../transfer/segment-deadline.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { audienceOf, isLargeAudience, liveAudienceSize } from "./audience.ts";
