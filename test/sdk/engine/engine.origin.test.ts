@@ -565,6 +565,31 @@ test("a large file begins with a short range while a peer is connecting, and wit
   );
 });
 
+/** Starts a download of 16 MiB at the origin's rate, beside a peer that has these pieces and has sent nothing yet. */
+function downloadBesidePeer(responseMs: number, have: Iterable<number>): Effect[] {
+  const file = simContent(6, [16 * MIB]);
+  const stage = new Stage({ firstWindowBytes: 2 * MIB });
+  stage.input({ type: "tracker", tracker: { state: "down" } });
+  stage.input({ type: "origin-measured", speed: { bytesPerSecond: 5_000_000, responseMs, trustedMs: 3000 } });
+  stage.add(file);
+  stage.meet(A, { content: file, have });
+  const deadline = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, slowdown: 1.1 };
+  return [...stage.want({ content: file.content, end: 16 * MIB }, deadline), ...stage.wait(100)];
+}
+
+test("beside a peer, a near origin gets short ranges, and a distant one long ranges", () => {
+  const all = Array.from({ length: 256 }, (_, piece) => piece);
+  const firstBytes = (responseMs: number) =>
+    Number(of(downloadBesidePeer(responseMs, all), "fetch-origin")[0]?.count) * CHUNK;
+  assert.ok(firstBytes(50) <= MIB / 2 && firstBytes(70) >= 2 * MIB, `${[50, 70].map(firstBytes)}`);
+});
+
+test("the read-ahead window opens fully if the origin is distant and the peers are much slower", () => {
+  const windowBytes = (responseMs: number) =>
+    Number(sent(downloadBesidePeer(responseMs, []), "interested").at(-1)?.runs[0]?.count) * CHUNK;
+  assert.deepEqual([50, 70].map(windowBytes), [2 * MIB, 16 * MIB]);
+});
+
 test("a request for a whole file that may be compressed is not cancelled for a peer that fetches it too", () => {
   const cancels = (mediaType: string, peer: typeof A) => {
     const listed = { ...CONTENT.geometry.resource(0), mediaType };

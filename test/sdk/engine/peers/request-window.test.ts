@@ -56,6 +56,13 @@ test("chunks are small on a slow path, and as large as a message on a fast one",
   assert.equal(run({ bytesPerMs: 20_000, roundTripMs: 2 }).window.chunkBytes, 64 * KIB);
 });
 
+test("a video's chunks are larger than a file's on the same path", () => {
+  const { window } = run({ bytesPerMs: 1250, roundTripMs: 30 });
+  assert.equal(window.chunkBytes, 16 * KIB);
+  window.isForVideo = true;
+  assert.equal(window.chunkBytes, 64 * KIB);
+});
+
 test("a busy thread that sees responses in batches is not taken for a queue", () => {
   const { used } = run({ bytesPerMs: 10_000, roundTripMs: 2, batchMs: 80 });
   assert.ok(used > 0.75, `${used}`);
