@@ -1,7 +1,6 @@
 import { type Change, type Costs, compare } from "./compare.ts";
 import type { Rule } from "./rules.ts";
-import { fired, switchOff } from "./switches.ts";
-import { TRIALS, type TrialName } from "./trials.ts";
+import type { TrialName } from "./trials.ts";
 
 export interface AblationOptions {
   readonly rules: readonly Rule[];
@@ -14,60 +13,98 @@ export interface AblationOptions {
   readonly trials: readonly TrialName[] | undefined;
 }
 
+/** One run of a trial. */
+export interface Job {
+  readonly trial: TrialName;
+  readonly seed: number;
+  readonly scale: number;
+  /** The rules to switch off. */
+  readonly off: readonly string[];
+}
+
+export interface Outcome {
+  readonly costs: Costs;
+  /** See `fired` in switches.ts. */
+  readonly fired: ReadonlySet<string>;
+}
+
+/** Runs one job at a time. */
+export type Lane = (job: Job) => Promise<Outcome>;
+
 /** A trial ends early with this score after this many seeds. */
 const CLEAR_SCORE = 3;
 const MIN_SEEDS = 3;
 
-/** Yields the lines of a table. A single rule's trials end with the first in which it helps. */
-export function* ablation(options: AblationOptions): Iterable<string> {
+/** Prints a table. Returns the exit code: 1 if a rule that is tried singly helps in none of its trials. */
+export async function ablation(
+  options: AblationOptions,
+  lanes: readonly Lane[],
+  print: (line: string) => void,
+): Promise<number> {
   const { rules, together } = options;
   const runner = new TrialRunner(options);
-  yield row("Rule", "Trial", "Verdict", "With → without ± spread");
-  for (const group of together ? [rules] : rules.map((rule) => [rule])) {
-    const names = group.map(({ name }) => name);
-    const title = together ? `${names.length} together` : `${names}`;
-    const trials = new Set(options.trials ?? group.flatMap((rule) => rule.trials));
-    if (trials.size === 0) yield row(title, "", "not modelled");
-    for (const trial of trials) {
-      const changes = runner.changes(trial, names).filter(({ score }) => score !== 0);
-      const helps = changes.some(({ score }) => score > 1);
-      const verdict = helps ? "helps" : changes.length > 0 ? "no gain" : "same runs";
-      yield row(title, trial, verdict, changes.map(describe).join(", "));
-      if (helps && !together) break;
+  const waiting = (together ? [rules] : rules.map((rule) => [rule])).values();
+  const useless: string[] = [];
+  print(row("Rule", "Trial", "Verdict", "With → without ± spread"));
+  const work = async (lane: Lane): Promise<void> => {
+    for (const group of waiting) {
+      const { rows, isUseless } = await runner.judge(group, lane);
+      for (const line of rows) print(line);
+      if (isUseless && !together) useless.push(...group.map(({ name }) => name));
     }
-  }
+  };
+  await Promise.all(lanes.map(work));
+  if (useless.length === 0) return 0;
+  print(`\nThese helped in no trial: ${useless.sort().join(", ")}`);
+  return 1;
 }
 
 class TrialRunner {
   readonly #options: AblationOptions;
-  readonly #baselines = new Map<string, { readonly costs: Costs; readonly fired: ReadonlySet<string> }>();
+  readonly #baselines = new Map<string, Promise<Outcome>>();
 
   constructor(options: AblationOptions) {
     this.#options = options;
   }
 
-  changes(trial: TrialName, off: readonly string[]): Change[] {
+  /** A single rule's trials end with the first in which it helps. */
+  async judge(group: readonly Rule[], lane: Lane): Promise<{ rows: string[]; isUseless: boolean }> {
+    const { together } = this.#options;
+    const names = group.map(({ name }) => name);
+    const title = together ? `${names.length} together` : `${names}`;
+    const trials = new Set(this.#options.trials ?? group.flatMap((rule) => rule.trials));
+    if (trials.size === 0) {
+      const files = group.map(({ test }) => test?.file).join(", ");
+      return { rows: [row(title, "", "unit test", files)], isUseless: false };
+    }
+    const rows: string[] = [];
+    let isUseless = true;
+    for (const trial of trials) {
+      const changes = (await this.#changes(trial, names, lane)).filter(({ score }) => score !== 0);
+      const helps = changes.some(({ score }) => score > 1);
+      const verdict = helps ? "helps" : changes.length > 0 ? "no gain" : "same runs";
+      rows.push(row(title, trial, verdict, changes.map(describe).join(", ")));
+      isUseless &&= !helps;
+      if (helps && !together) break;
+    }
+    return { rows, isUseless };
+  }
+
+  async #changes(trial: TrialName, off: readonly string[], lane: Lane): Promise<Change[]> {
+    const { seeds, scale } = this.#options;
     const withRule: Costs[] = [];
     const without: Costs[] = [];
-    for (let seed = 1; seed <= this.#options.seeds; seed++) {
+    for (let seed = 1; seed <= seeds; seed++) {
       const key = `${trial} ${seed}`;
-      const baseline = this.#baselines.get(key) ?? {
-        costs: this.#run(trial, seed, []),
-        fired: new Set(fired),
-      };
-      this.#baselines.set(key, baseline);
+      const running = this.#baselines.get(key) ?? lane({ trial, seed, scale, off: [] });
+      this.#baselines.set(key, running);
+      const baseline = await running;
+      const mayDiffer = off.some((name) => baseline.fired.has(name));
       withRule.push(baseline.costs);
-      without.push(
-        off.some((name) => baseline.fired.has(name)) ? this.#run(trial, seed, off) : baseline.costs,
-      );
+      without.push((mayDiffer ? await lane({ trial, seed, scale, off }) : baseline).costs);
       if (seed >= MIN_SEEDS && compare(withRule, without).some(({ score }) => score > CLEAR_SCORE)) break;
     }
     return compare(withRule, without);
-  }
-
-  #run(trial: TrialName, seed: number, off: readonly string[]): Costs {
-    switchOff(off);
-    return TRIALS[trial](seed, this.#options.scale);
   }
 }
 

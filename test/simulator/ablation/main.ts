@@ -1,13 +1,41 @@
+import { once } from "node:events";
+import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { parentPort, Worker } from "node:worker_threads";
+import { RESOURCE_LIMITS } from "../audience/jobs.ts";
 import { integer } from "../tool/arguments.ts";
-import { type AblationOptions, ablation } from "./ablation.ts";
+import { type AblationOptions, ablation, type Job, type Outcome } from "./ablation.ts";
 import { RULES, rulesNamed } from "./rules.ts";
+import { fired, switchOff } from "./switches.ts";
 import { TRIALS, type TrialName } from "./trials.ts";
 
 const USAGE =
   "npm run sim -- ablation [--without RULES] [--together] [--trials NAMES] [--seeds N] [--scale N]";
 
-for (const line of ablation(readOptions())) console.log(line);
+if (parentPort) {
+  parentPort.on("message", (job: Job) => parentPort?.postMessage(run(job)));
+} else {
+  const options = readOptions();
+  // Each thread runs this bundle too.
+  const threads = Array.from(
+    { length: Math.min(availableParallelism(), options.together ? 1 : options.rules.length) },
+    () => new Worker(process.argv[1] as string, { resourceLimits: RESOURCE_LIMITS }),
+  );
+  const lanes = threads.map((thread) => (job: Job) => runInThread(thread, job));
+  process.exitCode = await ablation(options, lanes, console.log);
+  await Promise.all(threads.map((thread) => thread.terminate()));
+}
+
+function run({ trial, seed, scale, off }: Job): Outcome {
+  switchOff(off);
+  return { costs: TRIALS[trial](seed, scale), fired };
+}
+
+async function runInThread(thread: Worker, job: Job): Promise<Outcome> {
+  thread.postMessage(job);
+  const [outcome] = await once(thread, "message");
+  return outcome;
+}
 
 function readOptions(): AblationOptions {
   try {

@@ -9,11 +9,27 @@ export interface Rule {
   readonly code: string;
   /** That expression's value without the rule. Both are evaluated, so this one must have no side effects. */
   readonly without: string;
-  /** The trials that exercise it, cheapest first. None if it is for behaviour that they do not model. */
+  /** The trials in which it helps, cheapest first. */
   readonly trials: readonly TrialName[];
+  /** In place of trials, if the rule is for something that they do not model. */
+  readonly test?: UnitTest | undefined;
 }
 
-type Row = readonly [file: string, code: string, without: string, ...trials: TrialName[]];
+/** A test that fails without the rule. */
+interface UnitTest {
+  /** Relative to `test/sdk/engine/`. */
+  readonly file: string;
+  readonly name: string;
+  /** What the rule is for, and the trials lack. */
+  readonly lacking: string;
+}
+
+type Row = readonly [
+  file: string,
+  code: string,
+  without: string,
+  ...([UnitTest] | [TrialName, ...TrialName[]]),
+];
 
 const SEGMENT_DEADLINE = "transfer/segment-deadline.ts";
 const SWARM_BANDWIDTH = "../client/bandwidth/swarm-bandwidth.ts";
@@ -58,7 +74,16 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "vod-audience",
     ],
     "growing-read-ahead": ["transfer/wants.ts", "«Math.min(windowBytes, open)»", "windowBytes", "crowd"],
-    "read-ahead-of-slow-peers": ["transfer/transfer.ts", "«this.#outrunsPeers(context, sources)»", "false"],
+    "read-ahead-of-slow-peers": [
+      "transfer/transfer.ts",
+      "«this.#outrunsPeers(context, sources)»",
+      "false",
+      {
+        lacking: "a fast but distant origin",
+        file: "engine.origin.test.ts",
+        name: "the read-ahead window opens fully if the origin is distant and the peers are much slower",
+      },
+    ],
     "rerank-rejected": [
       "transfer/pieces.ts",
       "«download?.senders.size === 0 && !download.pending»",
@@ -97,6 +122,11 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "handlers/suggestions.ts",
       "«peer.congested && now > peer.lastReadAt + GONE_AFTER_MS»",
       "false",
+      {
+        lacking: "a peer that stops reading",
+        file: "transfer/suggestion-picker.test.ts",
+        name: "a peer whose channel stays full gets no more suggestions, and others need not wait for its pieces",
+      },
     ],
     "first-suggestion": [
       "transfer/suggestion-picker.ts",
@@ -156,9 +186,36 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "idle-takeover": ["transfer/origin-needs.ts", "(«idleSince» ??", "undefined", "long-crowd"],
     "short-ranges": ["transfer/origin-runs.ts", "if (!«isMeasured») return", "false", "page", "lossy-page"],
     "break-even-ranges": ["transfer/origin-runs.ts", "«now > since + PEERS_START_MS»", "false", "lossy-page"],
-    "room-for-dials": ["transfer/origin-needs.ts", "«leavesRoomForDials(input, one)»", "false"],
-    "finish-short-rest": ["transfer/origin-plan.ts", "«hasShortRest(input, fetch)»", "false"],
-    "long-ranges-when-far": ["transfer/origin-runs.ts", "«responseMs > FAR_ORIGIN_MS»", "false"],
+    "room-for-dials": [
+      "transfer/origin-needs.ts",
+      "«leavesRoomForDials(input, one)»",
+      "false",
+      {
+        lacking: "handshakes that wait in the downlink's queue",
+        file: "engine.origin.test.ts",
+        name: "a large file begins with a short range while a peer is connecting, and with one request otherwise",
+      },
+    ],
+    "finish-short-rest": [
+      "transfer/origin-plan.ts",
+      "«hasShortRest(input, fetch)»",
+      "false",
+      {
+        lacking: "a peer that connects near the end of a fast download",
+        file: "engine.origin.test.ts",
+        name: "a peer that connects during a long origin request takes over a long rest, but not a short one",
+      },
+    ],
+    "long-ranges-when-far": [
+      "transfer/origin-runs.ts",
+      "«responseMs > FAR_ORIGIN_MS»",
+      "false",
+      {
+        lacking: "a fast but distant origin",
+        file: "engine.origin.test.ts",
+        name: "beside a peer, a near origin gets short ranges, and a distant one long ranges",
+      },
+    ],
     "expected-segments": [
       "transfer/piece-sources.ts",
       "«this.#context.now < this.expectedUntil(piece)»",
@@ -167,7 +224,16 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "live-audience",
     ],
     "origin-fetchers": ["handlers/planning.ts", "«withOrigin && !transfer.wants.playing»", "false", "crowd"],
-    "slow-fetcher-opt-out": ["handlers/gossip.ts", "«isSlow && isFull»", "false"],
+    "slow-fetcher-opt-out": [
+      "handlers/gossip.ts",
+      "«isSlow && isFull»",
+      "false",
+      {
+        lacking: "a crowd much larger than the set of origin fetchers",
+        file: "swarm/origin-fetchers.opt-out.test.ts",
+        name: "a peer with a slow uplink opts out of the origin fetchers, but only if there are enough others",
+      },
+    ],
     "lagging-fetcher-opt-out": ["handlers/gossip.ts", "«lags(state, transfer)»", "false", "long-crowd"],
     "roster-deltas": ["handlers/gossip.ts", "«open.fetchers?.fresh»", "false", "crowd"],
     "expire-lost-fetchers": ["swarm/origin-fetchers.ts", "if («!member») return", "true", "few-visitors"],
@@ -235,7 +301,16 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "0",
       "hd-mixed",
     ],
-    "follow-drops": ["../client/bandwidth/sending-rate.ts", "«isDrop» ?", "false"],
+    "follow-drops": [
+      "../client/bandwidth/sending-rate.ts",
+      "«isDrop» ?",
+      "false",
+      {
+        lacking: "a downlink that collapses",
+        file: "../client/bandwidth/bandwidth-estimator.test.ts",
+        name: "the estimate follows a sharp drop within a second",
+      },
+    ],
   },
   RequestWindow: {
     "request-pacing": [
@@ -254,11 +329,47 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "channel",
       "vod",
     ],
-    "large-video-chunks": ["peers/request-window.ts", "«this.isForVideo» ?", "false"],
-    "burst-allowance": ["peers/request-window.ts", "«gapMs <= BURST_GAP_MS»", "false"],
-    "stripe-minimum": ["peers/request-window.ts", "«this.stripes > 0»", "false"],
+    "large-video-chunks": [
+      "peers/request-window.ts",
+      "«this.isForVideo» ?",
+      "false",
+      {
+        lacking: "the CPU time of a chunk",
+        file: "peers/request-window.test.ts",
+        name: "a video's chunks are larger than a file's on the same path",
+      },
+    ],
+    "burst-allowance": [
+      "peers/request-window.ts",
+      "«gapMs <= BURST_GAP_MS»",
+      "false",
+      {
+        lacking: "busy threads",
+        file: "peers/request-window.test.ts",
+        name: "a busy thread that sees responses in batches is not taken for a queue",
+      },
+    ],
+    "stripe-minimum": [
+      "peers/request-window.ts",
+      "«this.stripes > 0»",
+      "false",
+      {
+        lacking: "striped connections",
+        file: "peers/request-pipeline.test.ts",
+        name: "each connection of a striped peer may have three small chunks pending, until the stripes are gone",
+      },
+    ],
     "allow-for-origin-bursts": ["handlers/planning.ts", "«isShared» ? BEHIND", "false", "page", "lossy-page"],
-    "retry-only-source": ["handlers/planning.ts", "«peer.pipeline.snubbed» && peer.remote", "false"],
+    "retry-only-source": [
+      "handlers/planning.ts",
+      "«peer.pipeline.snubbed» && peer.remote",
+      "false",
+      {
+        lacking: "an only source that pauses",
+        file: "engine.origin.test.ts",
+        name: "a snubbed peer is retried within a second without an origin, but not with one",
+      },
+    ],
     "busy-pause": ["peers/request-pipeline.ts", "«now < this.#pausedUntil»", "false", "kraken"],
     "busy-limit": [
       "peers/request-pipeline.ts",
@@ -274,12 +385,30 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "live",
       "riders",
     ],
-    "forgive-sleepers": ["peers/request-pipeline.ts", "«!this.#mayForgive»", "true"],
+    "forgive-sleepers": [
+      "peers/request-pipeline.ts",
+      "«!this.#mayForgive»",
+      "true",
+      {
+        lacking: "sleep",
+        file: "engine.waking.test.ts",
+        name: "a peer that was silent because it slept gets new requests when it is back, once until it delivers",
+      },
+    ],
   },
   UplinkPacer: {
     "upload-pacing": ["peers/uplink.ts", "«epoch.minDelayMs > QUEUE_MS»", "false", "hd-ten", "evening"],
     "tolerate-far-peers": ["handlers/uplink-probes.ts", "- «toleratedMs»;", "0", "lossy-event"],
-    "follow-longer-route": ["handlers/uplink-probes.ts", "«uplink.isDelayForeign»", "false"],
+    "follow-longer-route": [
+      "handlers/uplink-probes.ts",
+      "«uplink.isDelayForeign»",
+      "false",
+      {
+        lacking: "a route that changes",
+        file: "handlers/uplink-probes.test.ts",
+        name: "late pongs slow uploads down, but not for good if the round trip has simply become longer",
+      },
+    ],
     "remember-peak": [
       "peers/uplink.ts",
       "«this.#peak * 2 ** (-elapsedMs / PEAK_HALF_LIFE_MS)»",
@@ -325,7 +454,16 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "kraken",
       "crowd",
     ],
-    "quick-redial": ["swarm/membership.ts", "«lost» ? FIRST_BACKOFF_MS", "false"],
+    "quick-redial": [
+      "swarm/membership.ts",
+      "«lost» ? FIRST_BACKOFF_MS",
+      "false",
+      {
+        lacking: "a connection that breaks while both peers stay",
+        file: "engine.policies.test.ts",
+        name: "a lost connection is redialled immediately, unless its peer left",
+      },
+    ],
     "seek-sources": [
       "handlers/signaling.ts",
       "if («open.viewing») dialSources",
@@ -386,12 +524,13 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
 };
 
 export const RULES: readonly Rule[] = Object.entries(STRATEGIES).flatMap(([strategy, rows]) =>
-  Object.entries(rows).map(([name, [file, code, without, ...trials]]) => ({
+  Object.entries(rows).map(([name, [file, code, without, ...evidence]]) => ({
     name: `${strategy}.${name}`,
     file,
     code,
     without,
-    trials,
+    trials: evidence.filter((one) => typeof one === "string"),
+    test: evidence.find((one) => typeof one !== "string"),
   })),
 );
 

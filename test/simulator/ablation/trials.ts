@@ -11,8 +11,8 @@ import { churnWorld } from "../scenarios/churn.ts";
 import { crowdWorld } from "../scenarios/flash-crowd.ts";
 import { HomeSwarm } from "../scenarios/home-swarm.ts";
 import { oneSeeder } from "../scenarios/one-seeder.ts";
-import { crowd, DOWNLOAD, link, seeder, type Visitor, visitor } from "../scenarios.ts";
-import { simContent } from "../sim-content.ts";
+import { crowd, DOWNLOAD, homeLink, link, seeder, type Visitor, visitor } from "../scenarios.ts";
+import { type SimContent, simContent } from "../sim-content.ts";
 import { titleRound } from "../title-round.ts";
 import { percentile } from "../tool/percentile.ts";
 import { HD_KBIT, SD_KBIT } from "../video/playlist.ts";
@@ -43,6 +43,10 @@ export const TRIALS = {
     return { copies, stalls };
   },
   "mixed-seeders": mixedSeeders,
+  "slow-seeder": slowSeeder,
+  "small-files": smallFiles,
+  "large-pieces": largePieces,
+  "slow-origin": slowOrigin,
   "few-visitors": fewVisitors,
   crowd: (seed, scale) => flashCrowd({ seed, peers: 24 * scale, bytes: 8_000_000 }),
   "long-crowd": (seed, scale) => flashCrowd({ seed, peers: 24 * scale, bytes: 50_000_000 }),
@@ -66,7 +70,9 @@ export const TRIALS = {
   "low-latency": (seed, scale) => watch(withSlowLinks(audience("low-latency", seed, scale))),
   event: (seed) => event(seed, 6, { scripts: "origin" }),
   "lossy-event": (seed) => event(seed, 6, { scripts: "origin", homes: "continent" }),
+  "lossy-cdn": (seed) => event(seed, 6, { homes: "continent", originMbit: HD_CDN.originMbit }),
   "starved-event": (seed) => event(seed, 3, { originMbit: 1.2, seconds: 240 }),
+  "small-rush": (seed, scale) => event(seed, 30 * scale, { seconds: 50 }),
   rush: (seed, scale) => event(seed, 200 * scale, { seconds: 50 }),
   evening: (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true })),
   "short-evening": (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true }, { segmentSeconds: 2 })),
@@ -110,6 +116,60 @@ function mixedSeeders(seed: number): Costs {
   return downloads(world);
 }
 
+/** The only source sends 24 to 40 kbit/s, so that a chunk takes longer than `snubAfterMs`. */
+function slowSeeder(seed: number): Costs {
+  const world = new World({ seed, options: { checked: false } });
+  const content = { ...simContent(1, [500_000]), origin: false };
+  seeder(world, content, { link: link(0.024 + 0.016 * world.random.next(), 50) });
+  world.run(second);
+  visitor(world, content, { deadline: DOWNLOAD });
+  world.settle(20 * minute);
+  return downloads(world);
+}
+
+/** A visitor loads thirty files of 50 kB in turn from seeders of 0.5, 2 and 10 Mbit/s, without an origin. */
+function smallFiles(seed: number): Costs {
+  const world = new World({ seed, options: { checked: false } });
+  const content = { ...simContent(1, Array(30).fill(50_000)), origin: false };
+  for (const upMbit of [0.5, 2, 10]) seeder(world, content, { link: link(upMbit, 50) });
+  loadInTurn(world, content);
+  return downloads(world);
+}
+
+/** A visitor waits for the start of a file with pieces of 1 MiB, which four seeders on home links have. */
+function largePieces(seed: number): Costs {
+  const world = new World({ seed, options: { checked: false } });
+  const content = { ...simContent(1, [8 * MIB], MIB), origin: false };
+  for (let n = 0; n < 4; n++) seeder(world, content, { link: homeLink(world) });
+  world.run(second);
+  const { consumer } = visitor(world, content, { deadline: DOWNLOAD });
+  world.settle(minute);
+  return { ...downloads(world), firstByteMs: (consumer.firstByteAt ?? world.queue.now) - consumer.startedAt };
+}
+
+/** Ten files in turn, under a fixed deadline. The origin is 300 ms away, and the only seeder is too slow. */
+function slowOrigin(seed: number): Costs {
+  const world = new World({ seed, origin: { latencyMs: 300 }, options: { checked: false } });
+  const content = simContent(1, Array(10).fill(1_000_000));
+  seeder(world, content, { link: link(0.5, 50) });
+  loadInTurn(world, content);
+  return { lateMs: lateMs(world), copies: world.copies(content) };
+}
+
+function loadInTurn(world: World, content: SimContent): void {
+  world.run(second);
+  const host = world.join();
+  host.add(content);
+  for (let resource = 0; content.geometry.hasResource(resource); resource++) {
+    const file = host.want(content, { resource, deadline: DOWNLOAD });
+    while (!file.over && world.queue.now < 5 * minute) world.run(world.queue.now + 10);
+  }
+}
+
+function lateMs({ consumers }: World): number {
+  return mean(consumers.map(({ worstLateMs }) => Math.max(0, worstLateMs)));
+}
+
 /** Five visitors start a file together. One of them leaves, and one stops sending. */
 function fewVisitors(seed: number): Costs {
   const world = new World({ seed, options: { checked: false } });
@@ -124,8 +184,7 @@ function fewVisitors(seed: number): Costs {
 
 function flashCrowd(size: Size): Costs {
   const { world } = crowdWorld(size, true, quiet);
-  const lateMs = mean(world.consumers.map(({ worstLateMs }) => Math.max(0, worstLateMs)));
-  return { ...downloads(world), copies: world.origin.bytes / size.bytes, lateMs };
+  return { ...downloads(world), copies: world.origin.bytes / size.bytes, lateMs: lateMs(world) };
 }
 
 /** Three homes in ten never upload. Only the others' times count. */
