@@ -40,15 +40,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "urgent-first": ["transfer/picker.ts", "«one.dueAt - now < URGENT_MS»", "false", "page", "crowd"],
     "live-random-ties": ["transfer/picker.ts", "(«live» ? tie : 0)", "false", "live", "live-audience"],
     "window-front": ["transfer/peer-plan.ts", "(«windowed» ? FRONT_SHARE", "false", "long-crowd"],
-    "share-urgent-pieces": [
-      "transfer/peer-plan.ts",
-      "«shared.has(piece)»",
-      "false",
-      "mixed-seeders",
-      "page",
-      "vod",
-      "live",
-    ],
+    "share-urgent-pieces": ["transfer/peer-plan.ts", "«shared.has(piece)»", "false", "large-pieces"],
     "fastest-peer-first": [
       "transfer/peer-plan.ts",
       "«b.bytesPerSecond - a.bytesPerSecond»",
@@ -148,9 +140,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "transfer/origin-needs.ts",
       "«Math.max(options.originLeadMs, responseMs)»",
       "options.originLeadMs",
-      "vod",
-      "live",
-      "crowd",
+      "slow-origin",
     ],
     "wait-for-late-peer": [
       "transfer/origin-needs.ts",
@@ -261,7 +251,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "floor-credit": ["../client/segments/buffer-floor.ts", "floorMs + «this.#creditMs»,", "0", "lossy-event"],
     "turns-by-uplink": [SEGMENT_DEADLINE, "«passedOnMs(middleOf(turn))» - HEAD", "0", "evening", "hd-mixed"],
     "shared-turns": [SEGMENT_DEADLINE, "«request» * untilFallbackMs", "0", "evening"],
-    "long-fallback-runs": ["transfer/origin-needs.ts", "«needs.size > 0»", "false", "evening"],
+    "long-fallback-runs": ["transfer/origin-needs.ts", "«needs.size > 0»", "false", "short-evening"],
     "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
     "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "evening", "hd-crowd"],
     "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "hd-mixed"],
@@ -316,9 +306,11 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "peers/request-window.ts",
       "if («this.#bytesPerSecond > 0»)",
       "false",
-      "channel",
-      "page",
-      "vod",
+      {
+        lacking: "real SCTP, which takes seconds to recover from a burst of drops",
+        file: "peers/request-window.test.ts",
+        name: "after a pause the window is not requested in one burst, and pacing gives the time of the next chunk",
+      },
     ],
     "fast-growth": ["peers/request-window.ts", "«GROWTH_BYTES - 2 * this.#queuedBytes»", "0", "channel"],
     "small-chunks": [
@@ -380,9 +372,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "peers/request-pipeline.ts",
       "«Math.max(snubAfterMs, SNUB_GAPS * this.#gapMs)»",
       "snubAfterMs",
-      "mixed-seeders",
-      "live",
-      "riders",
+      "slow-seeder",
     ],
     "forgive-sleepers": [
       "peers/request-pipeline.ts",
@@ -397,7 +387,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
   },
   UplinkPacer: {
     "upload-pacing": ["peers/uplink.ts", "«epoch.minDelayMs > QUEUE_MS»", "false", "hd-ten", "evening"],
-    "tolerate-far-peers": ["handlers/uplink-probes.ts", "- «toleratedMs»;", "0", "lossy-event"],
+    "tolerate-far-peers": ["handlers/uplink-probes.ts", "- «toleratedMs»;", "0", "lossy-cdn"],
     "follow-longer-route": [
       "handlers/uplink-probes.ts",
       "«uplink.isDelayForeign»",

@@ -44,7 +44,6 @@ export const TRIALS = {
   },
   "mixed-seeders": mixedSeeders,
   "slow-seeder": slowSeeder,
-  "small-files": smallFiles,
   "large-pieces": largePieces,
   "slow-origin": slowOrigin,
   "few-visitors": fewVisitors,
@@ -116,23 +115,18 @@ function mixedSeeders(seed: number): Costs {
   return downloads(world);
 }
 
-/** The only source sends 24 to 40 kbit/s, so that a chunk takes longer than `snubAfterMs`. */
+/** Three visitors arrive 10 s apart, each for another file of one seeder with about 100 kbit/s. Each gets ever fewer chunks. */
 function slowSeeder(seed: number): Costs {
   const world = new World({ seed, options: { checked: false } });
-  const content = { ...simContent(1, [500_000]), origin: false };
-  seeder(world, content, { link: link(0.024 + 0.016 * world.random.next(), 50) });
-  world.run(second);
-  visitor(world, content, { deadline: DOWNLOAD });
-  world.settle(20 * minute);
-  return downloads(world);
-}
-
-/** A visitor loads thirty files of 50 kB in turn from seeders of 0.5, 2 and 10 Mbit/s, without an origin. */
-function smallFiles(seed: number): Costs {
-  const world = new World({ seed, options: { checked: false } });
-  const content = { ...simContent(1, Array(30).fill(50_000)), origin: false };
-  for (const upMbit of [0.5, 2, 10]) seeder(world, content, { link: link(upMbit, 50) });
-  loadInTurn(world, content);
+  const content = { ...simContent(1, Array(3).fill(500_000)), origin: false };
+  seeder(world, content, { link: link(0.09 + 0.02 * world.random.next(), 50) });
+  for (let resource = 0; resource < 3; resource++) {
+    world.run(world.queue.now + 10 * second);
+    const host = world.join();
+    host.add(content);
+    host.want(content, { resource, deadline: DOWNLOAD });
+  }
+  world.settle(5 * minute);
   return downloads(world);
 }
 

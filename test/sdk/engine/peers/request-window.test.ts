@@ -72,7 +72,8 @@ test("after a pause the window is not requested in one burst, and pacing gives t
   const { window, now } = run({ bytesPerMs: 2500, roundTripMs: 200 });
   const later = now + 5000;
   assert.ok(window.pacedBytes(later) < window.bytes / 8);
-  while (window.pacedBytes(later) > 0) window.requested(window.chunkBytes, later);
+  for (let bytes = 0; bytes < window.bytes && window.pacedBytes(later) > 0; bytes += window.chunkBytes)
+    window.requested(window.chunkBytes, later);
   assert.ok(window.pacedAt > later && window.pacedBytes(window.pacedAt) > 0);
 });
 
