@@ -87,8 +87,8 @@ test("when two peers sent a wrong piece neither is banned, and the next try has 
   assert.equal(new Set(again.map(({ peer }) => peer)).size, 1);
 });
 
-test("a snubbed peer's pieces are fetched elsewhere, and its late chunks are accepted", () => {
-  const stage = new Stage({ snubAfterMs: 3000 });
+test("a snubbed peer's pieces are fetched elsewhere, and its late chunks are no offence", () => {
+  const stage = new Stage({ snubAfterMs: 3000, maxStrikes: 1 });
   stage.add();
   stage.meet(A, { have: [0] });
   const [request] = sent(stage.want({ end: CHUNK }, { firstByteMs: 20_000 }), "request");
@@ -96,7 +96,10 @@ test("a snubbed peer's pieces are fetched elsewhere, and its late chunks are acc
   assert.equal(sent(snubbed, "cancel", A).length, 1);
   assert.equal(of(snubbed, "fetch-origin").length, 1);
   const late = stage.answers(A, request as NonNullable<typeof request>);
-  assert.equal(of(late, "verify").length, 1);
+  assert.deepEqual(
+    of(late, "event").filter(({ event }) => event.type === "peer-banned"),
+    [],
+  );
 });
 
 test("no more pieces are begun than may be held unverified", () => {

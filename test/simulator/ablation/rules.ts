@@ -82,14 +82,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "false",
       "kraken",
     ],
-    "keep-late-chunks": [
-      "handlers/downloads.ts",
-      "«transfer.wants.coversOrPrefetches(piece)»",
-      "false",
-      "mixed-seeders",
-      "live",
-      "riders",
-    ],
     "super-seeding": ["handlers/suggestions.ts", "«served.length < 2»", "true", "kraken", "riders"],
     "suggest-to-forwarders": [
       "handlers/suggestions.ts",

@@ -120,15 +120,6 @@ export function onChunk(state: EngineState, peer: Peer, frame: ChunkFrame, wireB
   // A peer with another manifest does not know our piece numbers.
   const isPiece = frame.piece === piece || (frame.handle === FILE_LIST && peer.bridge !== undefined);
   const isRequested = isPiece && frame.offset === requested.offset;
-  // Accept a late chunk that is still missing, even if its download was abandoned.
-  if (
-    isRequested &&
-    !pieces.download(piece) &&
-    pieces.missing(piece) &&
-    transfer.wants.coversOrPrefetches(piece) &&
-    transfer.mayBegin(piece, usedByOthers(state, content).unverifiedBytes)
-  )
-    pieces.begin(piece, peer.pipeline.chunkBytes);
   const download = pieces.download(piece);
   const chunk = download?.chunkAt(requested);
   if (download && chunk !== undefined) {
