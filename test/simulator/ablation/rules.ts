@@ -141,7 +141,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "page",
       "lossy-page",
     ],
-    "wait-for-faster-peer": ["transfer/origin-needs.ts", "«expectedAt <= originAt»", "false", "long-crowd"],
     "skip-hopeless-wait": [
       "transfer/origin-needs.ts",
       "«!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)»",

@@ -118,9 +118,6 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   const open = due.filter(({ piece }, at) => dueSources[at] !== "downloading" && !origin.covering(piece));
   const unclaimed = new Set(open.map(({ window }) => window));
   const early = catchUp(transfer, context, open);
-  /** When a piece would arrive if it were requested from the origin now. */
-  const originAt =
-    now + (context.originSpeed?.responseMs ?? 0) + origin.deliveryMs(origin.pendingBytes, context);
   let { wakeAt } = early;
   let aheadBytes = 0;
   const peerRate = sources.bytesPerSecond;
@@ -135,10 +132,9 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     const expectedAt = pieces.download(piece)?.expectedAt ?? Number.POSITIVE_INFINITY;
     // A compressed stream that starts late ends late, so it waits for no peer.
     if (source === "downloading" && !one.window.stream?.isStrict) {
-      // Wait for the peer past the deadline if the origin has other pieces of the file to send, or would be slower.
+      // Wait for the peer past the deadline if the origin has other pieces of the file to send.
       if (one.window.isMeasured && unclaimed.has(one.window))
         requestAt = Math.max(fallbackAt, expectedAt + LATE_PEER_MS);
-      else if (expectedAt <= originAt) requestAt = Math.max(fallbackAt, expectedAt);
     } else if (source === "on-peer" && one.window.isMeasured) {
       // Pieces are not requested from peers that would be late, so waiting would gain nothing.
       if (!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)) requestAt = now;
