@@ -217,7 +217,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "lagging-fetcher-opt-out": ["handlers/gossip.ts", "«lags(state, transfer)»", "false", "long-crowd"],
     "roster-deltas": ["handlers/gossip.ts", "«open.fetchers?.fresh»", "false", "crowd"],
-    "expire-lost-fetchers": ["swarm/origin-fetchers.ts", "if («!member») return", "true", "few-visitors"],
     "split-live-segments": [
       "transfer/expected-blocks.ts",
       "«geometry.isBroadcast» &&",

@@ -59,22 +59,6 @@ test("ages grow with each hop, so that an entry that travels in circles expires"
   assert.deepEqual([here.members(40_000), there.members(40_000)], [[], []]);
 });
 
-test("a member whose connection ended expires sooner, unless others have seen it since", () => {
-  const some = fetchers();
-  const [gone, alive] = RANKED as [PeerId, PeerId];
-  hear(some, [gone, alive], A);
-  some.lost(gone, 1000);
-  some.lost(alive, 1000);
-  some.seen(gone, 500, B, 1500);
-  some.seen(alive, 1200, B, 1500);
-  assert.deepEqual(
-    some.toGossip(A, 1500, false).map(({ peer }) => peer),
-    [alive],
-    "nor is it sent to neighbours any more",
-  );
-  assert.deepEqual(some.members(4000), [alive]);
-});
-
 test("a withdrawal overrides older reports, and only a peer itself can withdraw", () => {
   const roster = fetchers();
   roster.receive([{ peer: A, age: 0 }], B, 0);

@@ -16,10 +16,6 @@ interface Member {
   readonly rank: number;
   /** Its last known heartbeat. */
   readonly aliveAt: number;
-  /** When it expires. */
-  readonly until: number;
-  /** When our connection to it ended. Only a later heartbeat counts. */
-  readonly lostAt: number | undefined;
   /** It was not sent to the neighbours yet. */
   fresh: boolean;
   /** The first two neighbours that reported it. A peer may report itself. */
@@ -28,8 +24,6 @@ interface Member {
 
 /** A member expires this long after its last heartbeat. */
 export const ROSTER_EXPIRY_MS = 12 * second;
-/** A member expires this long after our connection to it ended, unless others have seen it since. */
-const LOST_EXPIRY_MS = 3 * second;
 /** Withdrawals that are remembered, because older gossip may still arrive. */
 const MAX_WITHDRAWN = 64;
 
@@ -84,7 +78,7 @@ export class OriginFetchers {
   /** Adds this peer, or refreshes its heartbeat. */
   enlist(now: number): void {
     const before = this.#members.get(this.#self);
-    if (before) this.#members.set(this.#self, { ...before, aliveAt: now, until: now + ROSTER_EXPIRY_MS });
+    if (before) this.#members.set(this.#self, { ...before, aliveAt: now });
     else if (this.members(now) !== this.#outrankedBy) {
       this.#admit(this.#self, now, this.#self, now);
       this.#outrankedBy = this.members(now);
@@ -111,9 +105,7 @@ export class OriginFetchers {
     const reporters = before.reporters.includes(from)
       ? before.reporters
       : [...before.reporters, from].slice(0, 2);
-    const newer = aliveAt > Math.max(before.aliveAt, before.lostAt ?? 0);
-    const times = newer ? { aliveAt, until: aliveAt + ROSTER_EXPIRY_MS, lostAt: undefined } : {};
-    this.#members.set(peer, { ...before, ...times, reporters });
+    this.#members.set(peer, { ...before, aliveAt: Math.max(aliveAt, before.aliveAt), reporters });
   }
 
   /** A peer has withdrawn itself. */
@@ -124,22 +116,16 @@ export class OriginFetchers {
     this.#remove(peer);
   }
 
-  /** Our connection to a peer ended. The peer may be gone, or only the connection. */
-  lost(peer: PeerId, now: number): void {
+  /** Our connection to a peer ended. It stays a member until it expires: only the connection may be gone. */
+  lost(peer: PeerId): void {
     this.#neighbours.delete(peer);
-    const member = this.#members.get(peer);
-    if (!member) return;
-    const until = Math.min(member.until, now + LOST_EXPIRY_MS);
-    this.#members.set(peer, { ...member, until, lostAt: now });
-    this.#checkAt = Math.min(this.#checkAt, until);
   }
 
   /** The members to send to a neighbour; with `freshOnly` the new ones that it did not report itself. */
   toGossip(to: PeerId, now: number, freshOnly: boolean): RosterEntry[] {
     this.#expire(now);
     const members = [...this.#members.values()].filter(
-      ({ peer, lostAt, reporters, fresh }) =>
-        peer !== to && lostAt === undefined && (!freshOnly || (fresh && !reporters.includes(to))),
+      ({ peer, reporters, fresh }) => peer !== to && (!freshOnly || (fresh && !reporters.includes(to))),
     );
     return members.map(({ peer, aliveAt }) => ({
       peer,
@@ -156,8 +142,7 @@ export class OriginFetchers {
 
   #admit(peer: PeerId, aliveAt: number, from: PeerId, now: number): void {
     const rank = rosterRank(peer, this.#content);
-    const until = aliveAt + ROSTER_EXPIRY_MS;
-    const member = { peer, rank, aliveAt, until, lostAt: undefined, fresh: true, reporters: [from] };
+    const member = { peer, rank, aliveAt, fresh: true, reporters: [from] };
     this.#expire(now);
     const full = this.#members.size >= OriginFetchers.listed;
     const out = full ? this.#lowest(() => true) : undefined;
@@ -174,7 +159,7 @@ export class OriginFetchers {
     this.#members.set(peer, member);
     this.fresh = true;
     this.#order = undefined;
-    this.#checkAt = Math.min(this.#checkAt, until);
+    this.#checkAt = Math.min(this.#checkAt, aliveAt + ROSTER_EXPIRY_MS);
   }
 
   /** True when another neighbour has reported members lately. */
@@ -194,8 +179,9 @@ export class OriginFetchers {
     if (now < this.#checkAt) return;
     let until = Number.POSITIVE_INFINITY;
     for (const member of this.#members.values()) {
-      if (member.until <= now) this.#remove(member.peer);
-      else until = Math.min(until, member.until);
+      const expiresAt = member.aliveAt + ROSTER_EXPIRY_MS;
+      if (expiresAt <= now) this.#remove(member.peer);
+      else until = Math.min(until, expiresAt);
     }
     this.#checkAt = until;
   }
