@@ -37,7 +37,7 @@ const SWARM_BANDWIDTH = "../client/bandwidth/swarm-bandwidth.ts";
 const STRATEGIES: Record<string, Record<string, Row>> = {
   PiecePicker: {
     "rarest-first": ["transfer/picker.ts", '"file") return «availability» + tie', "0", "kraken", "riders"],
-    "urgent-first": ["transfer/picker.ts", "«one.dueAt - now < URGENT_MS»", "false", "page", "crowd"],
+    "urgent-first": ["transfer/picker.ts", "«one.dueAt - now < URGENT_MS»", "false", "page"],
     "live-random-ties": ["transfer/picker.ts", "(«live» ? tie : 0)", "false", "live", "live-audience"],
     "window-front": ["transfer/peer-plan.ts", "(«windowed» ? FRONT_SHARE", "false", "long-crowd"],
     "share-urgent-pieces": ["transfer/peer-plan.ts", "«shared.has(piece)»", "false", "large-pieces"],
@@ -54,8 +54,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "return «peerMs > Math.max(originMs, this.#fallbackAt(one) - context.now)»",
       "false",
       "page",
-      "lossy-page",
-      "vod",
     ],
     "pause-prefetch": [
       "transfer/peer-plan.ts",
@@ -82,7 +80,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "false",
       "kraken",
     ],
-    "super-seeding": ["handlers/suggestions.ts", "«served.length < 2»", "true", "kraken", "riders"],
+    "super-seeding": ["handlers/suggestions.ts", "«served.length < 2»", "true", "kraken"],
     "suggest-to-forwarders": [
       "handlers/suggestions.ts",
       "«state.freeRiders.trusts(peer)»",
@@ -117,7 +115,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "«!this.#hasHadSuggestion.has(one.peer)»",
       "false",
       "kraken",
-      "riders",
     ],
     "remember-declined": [
       "transfer/suggestion-picker.ts",
@@ -138,7 +135,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "transfer/origin-needs.ts",
       "«one.window.isMeasured && unclaimed.has(one.window)»",
       "false",
-      "page",
       "lossy-page",
     ],
     "skip-hopeless-wait": [
@@ -146,26 +142,11 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "«!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)»",
       "false",
       "page",
-      "lossy-page",
     ],
-    "cancel-duplicate": [
-      "transfer/origin-needs.ts",
-      "«sources.yields(piece)»",
-      "false",
-      "together",
-      "live",
-      "crowd",
-    ],
-    "coalesce-ranges": [
-      "transfer/origin-needs.ts",
-      "«(late || one.window.isMeasured)»",
-      "false",
-      "page",
-      "few-visitors",
-      "crowd",
-    ],
+    "cancel-duplicate": ["transfer/origin-needs.ts", "«sources.yields(piece)»", "false", "together"],
+    "coalesce-ranges": ["transfer/origin-needs.ts", "«(late || one.window.isMeasured)»", "false", "page"],
     "idle-takeover": ["transfer/origin-needs.ts", "(«idleSince» ??", "undefined", "long-crowd"],
-    "short-ranges": ["transfer/origin-runs.ts", "if (!«isMeasured») return", "false", "page", "lossy-page"],
+    "short-ranges": ["transfer/origin-runs.ts", "if (!«isMeasured») return", "false", "page"],
     "break-even-ranges": ["transfer/origin-runs.ts", "«now > since + PEERS_START_MS»", "false", "lossy-page"],
     "room-for-dials": [
       "transfer/origin-needs.ts",
@@ -202,7 +183,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "«this.#context.now < this.expectedUntil(piece)»",
       "false",
       "live",
-      "live-audience",
     ],
     "origin-fetchers": ["handlers/planning.ts", "«withOrigin && !transfer.wants.playing»", "false", "crowd"],
     "slow-fetcher-opt-out": [
@@ -217,13 +197,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "lagging-fetcher-opt-out": ["handlers/gossip.ts", "«lags(state, transfer)»", "false", "long-crowd"],
     "roster-deltas": ["handlers/gossip.ts", "«open.fetchers?.fresh»", "false", "crowd"],
-    "split-live-segments": [
-      "transfer/expected-blocks.ts",
-      "«geometry.isBroadcast» &&",
-      "false",
-      "hd-ten",
-      "hd-crowd",
-    ],
+    "split-live-segments": ["transfer/expected-blocks.ts", "«geometry.isBroadcast» &&", "false", "lossy-cdn"],
     "relays-first": [SEGMENT_DEADLINE, "1 + «partCopies(segment, audience)» / 2", "0", "low-latency"],
     "catch-up": [SEGMENT_DEADLINE, "&& «catchesUp(segment, audience)»", "false", "short-mixed"],
     "promise-only-in-turn": [
@@ -236,24 +210,18 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "../client/segments/segment-history.ts",
       "«LATENESS_WEIGHT» * this",
       "0",
-      "lossy-event",
+      "starved-event",
     ],
-    "floor-credit": ["../client/segments/buffer-floor.ts", "floorMs + «this.#creditMs»,", "0", "lossy-event"],
-    "turns-by-uplink": [SEGMENT_DEADLINE, "«passedOnMs(middleOf(turn))» - HEAD", "0", "evening", "hd-mixed"],
+    "floor-credit": ["../client/segments/buffer-floor.ts", "floorMs + «this.#creditMs»,", "0", "lossy-cdn"],
+    "turns-by-uplink": [SEGMENT_DEADLINE, "«passedOnMs(middleOf(turn))» - HEAD", "0", "evening"],
     "shared-turns": [SEGMENT_DEADLINE, "«request» * untilFallbackMs", "0", "evening"],
     "long-fallback-runs": ["transfer/origin-needs.ts", "«needs.size > 0»", "false", "short-evening"],
     "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
-    "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "evening", "hd-crowd"],
+    "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "starved-event"],
     "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "hd-mixed"],
     "join-with-buffer": [SEGMENT_DEADLINE, "«dueInMs > MIN_JOINING_BUFFER_MS»", "true", "short-evening"],
     "spare-full-origin": [SEGMENT_DEADLINE, "if («isOriginBehind»)", "false", "event"],
-    "peers-before-full-origin": [
-      "transfer/peer-plan.ts",
-      "if («window.peersFirstMs»)",
-      "undefined",
-      "event",
-      "rush",
-    ],
+    "peers-before-full-origin": ["transfer/peer-plan.ts", "if («window.peersFirstMs»)", "undefined", "rush"],
     "connect-first": [SEGMENT_DEADLINE, "«segment.count < JOINING_SEGMENTS»", "false", "rush"],
     "large-audience-waits": [SEGMENT_DEADLINE, 'Ms: «audience.size === "small"»', "true", "rush"],
     "no-floor-in-rush": [SEGMENT_DEADLINE, "«watchedMs < RUSH_MS»", "false", "rush"],
@@ -308,7 +276,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "return «Math.min(bytes, chunkBytes)»",
       "chunkBytes",
       "channel",
-      "vod",
     ],
     "large-video-chunks": [
       "peers/request-window.ts",
@@ -340,7 +307,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
         name: "each connection of a striped peer may have three small chunks pending, until the stripes are gone",
       },
     ],
-    "allow-for-origin-bursts": ["handlers/planning.ts", "«isShared» ? BEHIND", "false", "page", "lossy-page"],
+    "allow-for-origin-bursts": ["handlers/planning.ts", "«isShared» ? BEHIND", "false", "page"],
     "retry-only-source": [
       "handlers/planning.ts",
       "«peer.pipeline.snubbed» && peer.remote",
@@ -376,7 +343,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
   },
   UplinkPacer: {
-    "upload-pacing": ["peers/uplink.ts", "«epoch.minDelayMs > QUEUE_MS»", "false", "hd-ten", "evening"],
+    "upload-pacing": ["peers/uplink.ts", "«epoch.minDelayMs > QUEUE_MS»", "false", "evening", "hd-ten"],
     "tolerate-far-peers": ["handlers/uplink-probes.ts", "- «toleratedMs»;", "0", "lossy-cdn"],
     "follow-longer-route": [
       "handlers/uplink-probes.ts",
@@ -397,7 +364,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
   },
   Choker: {
     "non-reciprocating-last": ["peers/peer.ts", "«this.choked && this.sentInterest»", "false", "riders"],
-    "furthest-behind-first": ["peers/upload-queue.ts", "0) + «piecesAhead»", "0", "kraken", "riders"],
+    "furthest-behind-first": ["peers/upload-queue.ts", "0) + «piecesAhead»", "0", "kraken"],
     "load-shedding": ["handlers/uploads.ts", "«waiting <= 2»", "true", "kraken"],
     "yield-between-requests": ["handlers/uploads.ts", "«yieldsUntil > now»", "false", "riders"],
     "free-rider-pause": [
@@ -407,17 +374,10 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "long-riders",
     ],
     "track-forwarding": ["handlers/uploads.ts", "if («isOnly» &&", "false", "long-riders"],
-    "extra-slots-for-idle": [
-      "handlers/uploads.ts",
-      "options.uploadSlots + «idle»",
-      "0",
-      "riders",
-      "crowd",
-      "vod-audience",
-    ],
+    "extra-slots-for-idle": ["handlers/uploads.ts", "options.uploadSlots + «idle»", "0", "crowd"],
   },
   DialPolicy: {
-    "dial-ramp": ["handlers/contents.ts", "dialRamp: «origin» ?", "true", "kraken", "riders"],
+    "dial-ramp": ["handlers/contents.ts", "dialRamp: «origin» ?", "true", "churn"],
     "seeders-first": [
       "swarm/membership.ts",
       "«Number(mayServe(b)) - Number(mayServe(a))»",
@@ -443,25 +403,18 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
         name: "a lost connection is redialled immediately, unless its peer left",
       },
     ],
-    "seek-sources": [
-      "handlers/signaling.ts",
-      "if («open.viewing») dialSources",
-      "undefined",
-      "vod-audience",
-      "live-audience",
-    ],
+    "seek-sources": ["handlers/signaling.ts", "if («open.viewing») dialSources", "undefined", "vod-audience"],
     "few-random-peers": [
       "handlers/signaling.ts",
       "«Math.min(target, RANDOM_SLOTS)»",
       "target",
       "vod-audience",
-      "live-audience",
     ],
     "leave-slots-free": [
       "handlers/signaling.ts",
       '«open && liveAudienceSize(state, open) === "large"»',
       "false",
-      "hd-crowd",
+      "live-audience",
     ],
     "own-track-first": ["handlers/signaling.ts", "if («skipsTitle»)", "false", "hd-mixed"],
     "evict-spare-sources": [

@@ -71,7 +71,6 @@ export const TRIALS = {
   "lossy-event": (seed) => event(seed, 6, { scripts: "origin", homes: "continent" }),
   "lossy-cdn": (seed) => event(seed, 6, { homes: "continent", originMbit: HD_CDN.originMbit }),
   "starved-event": (seed) => event(seed, 3, { originMbit: 1.2, seconds: 240 }),
-  "small-rush": (seed, scale) => event(seed, 30 * scale, { seconds: 50 }),
   rush: (seed, scale) => event(seed, 200 * scale, { seconds: 50 }),
   evening: (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true })),
   "short-evening": (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true }, { segmentSeconds: 2 })),
