@@ -28,8 +28,7 @@ function order(
   pieces: readonly DuePiece[],
   availability: (piece: number) => number,
 ): number[] {
-  const rank = (one: DuePiece) =>
-    picker.rank(one, { availability: availability(one.piece), live: false, now: 0 });
+  const rank = (one: DuePiece) => picker.rank(one, { availability: availability(one.piece), now: 0 });
   return [...pieces].sort((a, b) => rank(a) - rank(b)).map(({ piece }) => piece);
 }
 
@@ -53,7 +52,7 @@ test("viewers begin a live segment at different pieces, and go round it in eithe
   }));
   const orders = [100_000_001, 500_000_002, 900_000_003, 1_700_000_004].map((salt) => {
     const rank = (one: DuePiece) =>
-      new RarestFirst(salt).rank(one, { availability: 1 + (one.piece % 3), live: true, inSequence, now: 0 });
+      new RarestFirst(salt).rank(one, { availability: 1 + (one.piece % 3), inSequence, now: 0 });
     return [...pieces].sort((a, b) => rank(a) - rank(b)).map(({ piece }) => piece);
   });
   assert.equal(new Set(orders.map(([first]) => first)).size, 4);
@@ -245,12 +244,6 @@ test("once we need nothing, a peer that withheld pieces stays a free rider until
   const since = { ...LEDGER, seeding: true, withholds: true, exclusiveBytes: 0 };
   assert.ok(freeRiders.isFreeRider(since));
   assert.ok(!freeRiders.isFreeRider({ ...since, forwardedBytes: 1e6 }));
-});
-
-test("a peer is trusted with rare pieces while most of those that it was given turn up elsewhere", () => {
-  assert.ok(freeRiders.trusts({ exclusiveBytes: 4e6, forwardedBytes: 0 }), "they may still be on their way");
-  assert.ok(!freeRiders.trusts({ exclusiveBytes: 5e6, forwardedBytes: 0 }));
-  assert.ok(freeRiders.trusts({ exclusiveBytes: 12e6, forwardedBytes: 1e6 }));
 });
 
 test("a piece that was given to one peer alone and turns up at another counts as passed on, once", () => {

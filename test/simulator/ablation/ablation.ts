@@ -34,6 +34,8 @@ export type Lane = (job: Job) => Promise<Outcome>;
 /** A trial ends early with this score after this many seeds. */
 const CLEAR_SCORE = 3;
 const MIN_SEEDS = 3;
+/** Chance can hide a small gain, so a trial that only hints at one gets up to this many times the seeds. */
+const MAX_SEEDS_FACTOR = 12;
 
 /** Prints a table. Returns the exit code: 1 if a rule that is tried singly helps in none of its trials. */
 export async function ablation(
@@ -94,7 +96,7 @@ class TrialRunner {
     const { seeds, scale } = this.#options;
     const withRule: Costs[] = [];
     const without: Costs[] = [];
-    for (let seed = 1; seed <= seeds; seed++) {
+    for (let seed = 1; seed <= MAX_SEEDS_FACTOR * seeds; seed++) {
       const key = `${trial} ${seed}`;
       const running = this.#baselines.get(key) ?? lane({ trial, seed, scale, off: [] });
       this.#baselines.set(key, running);
@@ -102,7 +104,9 @@ class TrialRunner {
       const mayDiffer = off.some((name) => baseline.fired.has(name));
       withRule.push(baseline.costs);
       without.push((mayDiffer ? await lane({ trial, seed, scale, off }) : baseline).costs);
-      if (seed >= MIN_SEEDS && compare(withRule, without).some(({ score }) => score > CLEAR_SCORE)) break;
+      const best = compare(withRule, without)[0]?.score ?? 0;
+      const isJudged = seed === seeds || seed >= 2 * seeds;
+      if ((seed >= MIN_SEEDS && best > CLEAR_SCORE) || (isJudged && (best > 1 || best <= 0))) break;
     }
     return compare(withRule, without);
   }

@@ -72,7 +72,6 @@ export function dataCentre(link: {
     newcomerBytes: Number.POSITIVE_INFINITY,
     uploadTurnMs: 10 * hopMs,
     shedAfterMs: 2 * hopMs,
-    busyPauseMs: hopMs / 3,
     suggestAheadMs: 1.5 * hopMs,
     idleAfterMs: 20 * hopMs,
   };

@@ -13,7 +13,7 @@ import { World, type WorldOptions } from "../world.ts";
 
 /** There is no origin, and nothing is ever urgent. */
 const NO_ORIGIN: Partial<EngineOptions> = { maxOriginFetches: 0 };
-const NO_DEADLINE: Deadline = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
+export const NO_DEADLINE: Deadline = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
 /** A server with a symmetric link of 100 Mbit/s. */
 const SEEDER_LINK = link(100, 100);
 /** Everybody who is there from the start comes within this time. */

@@ -86,8 +86,6 @@ export interface EngineOptions {
   readonly snubAfterMs: number;
   /** After this long without a pending request, we also request pieces that a seeder did not suggest. */
   readonly idleAfterMs: number;
-  /** Backoff after a peer rejects a request as `busy`. */
-  readonly busyPauseMs: number;
 
   // uploads
   /** How many peers are unchoked at a time. */
@@ -182,7 +180,6 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   queueTargetMs: 8,
   snubAfterMs: 3 * second,
   idleAfterMs: second / 2,
-  busyPauseMs: 0,
 
   uploadSlots: 8,
   chokeEveryMs: 10 * second,

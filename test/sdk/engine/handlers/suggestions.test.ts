@@ -22,30 +22,6 @@ test("a seeder withdraws its suggestions once one of its peers has everything", 
   assert.deepEqual([latest(1), latest(2)], [[], []]);
 });
 
-test("pieces held only by a peer that forwards nothing are suggested to others as unsent", () => {
-  const stage = new Stage({ newcomerBytes: 1 });
-  stage.add(CONTENT, ALL);
-  const [nonForwarder, other] = [peerNo(1), peerNo(2)];
-  stage.meet(nonForwarder, { wants: true });
-  const request = (peer: PeerId, piece: number) =>
-    stage.receives(peer, { type: "request", handle: 1, request: 1 + piece, piece, offset: 0, length: CHUNK });
-  whileWanted(stage, () => {
-    for (const { read } of of(request(nonForwarder, 0), "read"))
-      stage.input({ type: "read", read, data: { byteLength: CHUNK } });
-  });
-  const unforwarded = ALL.slice(0, 19);
-  stage.receives(nonForwarder, { type: "have", handle: 1, request: 0, pieces: unforwarded });
-  // The uplink is in demand, so that no piece is offered a second time because it is idle.
-  stage.meet(other, { wants: true });
-  request(other, 19);
-  stage.wait(100);
-  const suggested = sent(stage.effects, "suggest", other).flatMap(({ pieces }) => pieces);
-  assert.ok(
-    suggested.some((piece) => unforwarded.includes(piece)),
-    `${suggested}`,
-  );
-});
-
 test("a seeder in demand suggests pieces a second time only beside a free rider", () => {
   for (const rides of [true, false]) {
     const stage = new Stage({ newcomerBytes: CHUNK });

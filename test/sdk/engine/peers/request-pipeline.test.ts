@@ -65,7 +65,7 @@ test("only a limited number of cancelled requests is remembered", () => {
 test("a busy peer gets fewer requests, and more again as it delivers", () => {
   const pipeline = pipelineWith(8);
   for (let n = 4; n <= 8; n++) pipeline.refused(n, 10);
-  pipeline.busy(10);
+  pipeline.busy();
   assert.ok(pipeline.freeSlots(10) <= 0);
   for (let n = 9; n < 209; n++) {
     pipeline.add(n, { content, piece: n, offset: 0, length: CHUNK, at: 10 });

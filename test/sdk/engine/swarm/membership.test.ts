@@ -101,13 +101,15 @@ test("a neighbour can neither make a candidate near nor deny that it is", () => 
   assert.deepEqual([some.isNear(peerNo(1)), some.isNear(peerNo(3))], [true, false]);
 });
 
-test("near peers get the slots of newcomers, but only a third of all, and not by a relayed offer", () => {
+test("near peers can take the slots of others, but only a third of all, and not by a relayed offer", () => {
   const some = membership({ maxConnections: 6 });
   const offer = (n: number, rest: object = {}) =>
     some.offered({ peer: peerNo(n), content, degree: 5, ...rest }, 0);
-  for (const n of [1, 2, 3, 4, 5]) assert.equal(offer(n), "yes");
+  for (const n of [1, 2, 3, 4, 5, 9]) assert.equal(offer(n), "yes");
   assert.equal(offer(6), "no");
   assert.equal(offer(6, { near: true, via: peerNo(1) }), "no");
+  assert.equal(offer(6, { near: true }), "full");
+  some.disconnected(peerNo(9), { since: 0 });
   assert.equal(offer(6, { near: true }), "yes");
   some.learn(content, near(7));
   assert.equal(offer(7), "full");

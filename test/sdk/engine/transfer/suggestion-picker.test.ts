@@ -104,7 +104,7 @@ test("when requests use up the budget, each peer still gets a first suggestion",
 });
 
 test("a piece that a busy peer rejects is not requested from a seeder that suggested others", () => {
-  const stage = new Stage({ busyPauseMs: 100 });
+  const stage = new Stage();
   stage.add();
   stage.meet(A, { have: ALL });
   stage.receives(A, { type: "suggest", handle: 1, request: 0, pieces: [13] });

@@ -17,8 +17,9 @@ function wants(windowBytes = 100 * CHUNK): Wants {
   return new Wants(CONTENT.geometry, { windowBytes, firstWindowBytes: windowBytes });
 }
 
-function edgesOf(some: Wants): number[] {
-  return some.edges().map(({ piece }) => piece);
+/** The first piece beyond the read-ahead window. */
+function windowEndOf(some: Wants): number {
+  return Math.max(...some.due(() => true).map(({ piece }) => piece)) + 1;
 }
 
 test("the first byte is due after `firstByteMs`, later pieces at the minimum rate", () => {
@@ -164,21 +165,21 @@ test("a window's initial size depends on the first-byte deadline, and it grows b
   some.add(want(1, 0, 200 * CHUNK), 0);
   assert.equal(some.due(() => true).length, 17);
   assert.ok(some.consumed(1, 10 * CHUNK));
-  assert.deepEqual(edgesOf(some), [10 + 17 + 10]);
+  assert.equal(windowEndOf(some), 10 + 17 + 10);
   some.consumed(1, 100 * CHUNK);
-  assert.deepEqual(edgesOf(some), [160], "but no wider than `windowBytes`");
+  assert.equal(windowEndOf(some), 160, "but no wider than `windowBytes`");
 });
 
-test("peers are sent the end of a window in steps of 1 MiB, and an edge includes that", () => {
+test("peers are sent the end of a window in steps of 1 MiB", () => {
   const some = new Wants(simContent(2, [60 * CHUNK], CHUNK).geometry, {
     windowBytes: 20 * CHUNK,
     firstWindowBytes: 20 * CHUNK,
   });
   some.add(want(1, 0, 60 * CHUNK), 0);
-  const edges = () => some.edges().map(({ piece, nextStep: told }) => [piece, told]);
-  assert.deepEqual(edges(), [[20, 32]]);
+  const told = () => some.interest(8).runs[0];
+  assert.deepEqual(told(), { first: 0, count: 16 });
   some.consumed(1, 35 * CHUNK);
-  assert.deepEqual(edges(), [[55, undefined]], "the want ends before the next step");
+  assert.deepEqual(told(), { first: 0, count: 48 });
 });
 
 test("a peer without others has the widest window, and the version changes when that ends", () => {
@@ -206,12 +207,12 @@ test("the version grows only when a want is added or removed", () => {
   assert.equal(some.version, 2);
 });
 
-test("a want that extends beyond its window has an edge, which moves as the page reads", () => {
+test("a window moves as the page reads, up to the end of its want", () => {
   const some = wants(4 * CHUNK);
   some.add(want(1, 0, 6 * CHUNK), 0);
-  assert.deepEqual(edgesOf(some), [4]);
+  assert.equal(windowEndOf(some), 4);
   some.consumed(1, CHUNK);
-  assert.deepEqual(edgesOf(some), [5]);
+  assert.equal(windowEndOf(some), 5);
   some.consumed(1, 2 * CHUNK);
-  assert.deepEqual(edgesOf(some), []);
+  assert.equal(windowEndOf(some), 6);
 });

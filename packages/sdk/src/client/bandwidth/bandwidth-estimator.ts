@@ -151,8 +151,7 @@ export class BandwidthEstimator {
   }
 
   #endSample(): void {
-    for (const rate of [this.#origin, this.#downlink, this.#undisturbed])
-      rate.endSample(this.#peers.size > 0);
+    for (const rate of [this.#origin, this.#downlink, this.#undisturbed]) rate.endSample();
   }
 
   #addFirstByte(ms: number): void {

@@ -6,8 +6,6 @@ const MIN_SAMPLE_BYTES = 16 * KIB;
 const LONG_SAMPLE_MS = second;
 /** Bytes that arrive in less time than this were already buffered somewhere. */
 const MIN_SAMPLE_MS = 50;
-/** A range that ends this soon shows TCP's slow start, and not that the link has become slower. */
-const SHORT_RANGE_MS = 700;
 /** The half-life of the moving average (EWMA), counted only while data is flowing. */
 const HALF_LIFE_MS = 2 * second;
 /** A long sample below this share of the average replaces it. Players average again, and would switch down too late. */
@@ -34,13 +32,11 @@ export class SendingRate {
     if (this.#ms >= LONG_SAMPLE_MS) this.endSample();
   }
 
-  /** `mayBeRange`: peers may have sent the rest of the segment. */
-  endSample(mayBeRange = false): void {
+  endSample(): void {
     const [bytes, ms] = [this.#bytes, Math.max(MIN_SAMPLE_MS, this.#ms)];
     [this.#bytes, this.#ms] = [0, 0];
     if (bytes < MIN_SAMPLE_BYTES && ms < LONG_SAMPLE_MS) return;
     const rate = (bytes * second) / ms;
-    if (mayBeRange && ms < SHORT_RANGE_MS && this.#weightedMs > 0 && rate < this.bytesPerSecond) return;
     const isDrop = ms >= LONG_SAMPLE_MS && bytes > 0 && rate < DROP_SHARE * this.bytesPerSecond;
     const kept = isDrop ? 0 : 2 ** (-ms / HALF_LIFE_MS);
     this.#weightedBytes = this.#weightedBytes * kept + bytes;

@@ -155,7 +155,7 @@ export function onReject(state: EngineState, peer: Peer, frame: RejectFrame): vo
   const chunk = transfer?.pieces.download(piece)?.chunkAt(requested);
   // If we had cancelled the request, the chunk may have been requested again: then only the new request counts.
   if (isInFlight && chunk !== undefined) transfer?.pieces.refused(piece, chunk, peer.id);
-  if (frame.reason === "busy") peer.pipeline.busy(state.now);
+  if (frame.reason === "busy") peer.pipeline.busy();
   if (frame.reason === "not-had" && transfer) {
     const { first, count } = evictedWith(transfer, piece);
     for (let one = first; one < first + count; one++)

@@ -6,7 +6,6 @@ import { MAX_EXCHANGED_PEERS } from "../../protocol/limits.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
 import { OriginFetchers, WITHDRAWN } from "../swarm/origin-fetchers.ts";
-import type { ContentTransfer } from "../transfer/transfer.ts";
 import { strike } from "./connections.ts";
 
 /* Gossip about the rest of the swarm: peer exchange (`peers` frames) and the origin fetchers (`roster` frames). */
@@ -110,36 +109,10 @@ function updateMembership(state: EngineState, content: ContentId, open: OpenCont
 const BLOCK_UPLOAD_MS = 1.5 * second;
 
 /** True if other peers are better suited as origin fetchers. */
-function shouldOptOut(state: EngineState, { transfer, fetchers }: OpenContent): boolean {
-  const { uplink, options, now } = state;
+function shouldOptOut({ uplink, options, now }: EngineState, { fetchers }: OpenContent): boolean {
   const isSlow = uplink.allowance * BLOCK_UPLOAD_MS < options.assignmentBlockBytes * second;
   const isFull = fetchers?.members(now).length === OriginFetchers.size;
-  return (isSlow && isFull) || lags(state, transfer);
-}
-
-/** The last part of a window. */
-const TAIL_SHARE = 1 / 4;
-
-/**
- * True if we are behind the swarm: most neighbours have most of our window's tail, and their windows extend beyond
- * ours. If all windows end at the same piece, nobody is behind: all are waiting for a piece that nobody has.
- */
-function lags({ peers, options }: EngineState, { content, geometry, wants }: ContentTransfer): boolean {
-  const tail = Math.ceil((options.windowBytes * TAIL_SHARE) / geometry.pieceBytes);
-  return wants.edges().some(({ piece: edge, nextStep: next }) => {
-    if (next === undefined) return false;
-    let [others, ahead] = [0, 0];
-    for (const peer of peers.values()) {
-      const have = peer.remote(content)?.have;
-      if (!have || have.complete) continue;
-      others++;
-      if (!have.has(next) && !peer.wants(content, next, true)) continue;
-      let count = 0;
-      for (let piece = Math.max(0, edge - tail); piece < edge; piece++) if (have.has(piece)) count++;
-      if (2 * count > tail) ahead++;
-    }
-    return 2 * ahead > others;
-  });
+  return isSlow && isFull;
 }
 
 /** New origin fetchers are batched for this time before they are gossiped. */

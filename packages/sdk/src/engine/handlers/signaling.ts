@@ -6,13 +6,12 @@ import type { Input, SignalingMessage } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { claimsIn, fromBytes, isAnswer, isOffer, REFUSE, toBytes, withClaims } from "../signals.ts";
 import { contentOfSwarm, type EngineState, type OpenContent, report, send, swarmsOf } from "../state.ts";
-import { CROSSING_MS, NEWCOMER_DEGREE } from "../swarm/membership.ts";
+import { CROSSING_MS } from "../swarm/membership.ts";
 import { liveAudienceSize } from "./audience.ts";
 import { disconnect, onDialFailed, strike } from "./connections.ts";
 import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";
 import { isInSwarm, meetingTimeoutAt } from "./meeting.ts";
-import { startupEndsAt } from "./segments.ts";
-import { isSource, missingSources, sourceCount, WANTED_SOURCES } from "./sources.ts";
+import { isSource, missingSources, sourceCount } from "./sources.ts";
 import { freeGuestSlots, guestSlots, idleGuest, leastActiveGuest } from "./watched.ts";
 
 /*
@@ -78,7 +77,7 @@ export function endDialRounds(state: EngineState): void {
 const RANDOM_SLOTS = 3;
 
 export function dialCandidates(state: EngineState): void {
-  if (!state.peersAllowed || startupEndsAt(state) !== undefined) return state.probe.pause();
+  if (!state.peersAllowed) return state.probe.pause();
   const { now, membership } = state;
   for (const [content, open] of state.contents) {
     const { transfer, dialRamp } = open;
@@ -273,14 +272,10 @@ export function onOffered(state: EngineState, input: Extract<Input, { type: "off
   const viewing = contentOfSwarm(state, content)?.viewing;
   if (viewing && offer.plays && !via) viewing.hasMatches = true;
   const isGuest = !!contentOfSwarm(state, content)?.watched;
-  const isRefused =
-    startupEndsAt(state) !== undefined ||
-    refusesFilePeer(state, offer) ||
-    (isGuest && !makeRoomForGuest(state));
+  const isRefused = refusesFilePeer(state, offer) || (isGuest && !makeRoomForGuest(state));
   let taken = isRefused ? "no" : state.membership.offered(offer, state.now);
   if (taken === "full" && !isGuest) {
-    // A viewer that has other sources gets only the slot of an idle peer, or of a spare source.
-    evictPeer(state, offer.plays && !offer.near && (offer.degree ?? 0) >= NEWCOMER_DEGREE);
+    evictPeer(state);
     taken = state.membership.offered(offer, state.now);
   }
   if (taken === "yes" && !isGuest && state.peers.size === 0) state.probe.dialled(state.now);
@@ -295,17 +290,12 @@ function makeRoomForGuest(state: EngineState): boolean {
 }
 
 /** Closes a guest's connection; or else a redundant one, unless another was evicted recently. */
-function evictPeer(state: EngineState, onlyIfIdle = false): void {
+function evictPeer(state: EngineState): void {
   const guest = leastActiveGuest(state);
   if (guest) return disconnect(state, guest, "full", "evicted for a new peer");
   const redundant = redundantPeer(state);
-  if (redundant && onlyIfIdle && !isIdle(redundant, state.now) && !isSource(redundant, state.now)) return;
   if (redundant && state.gossip.mayEvict(state.now))
     disconnect(state, redundant, "full", "evicted for a new peer");
-}
-
-function isIdle({ lastReadAt, connectedAt }: Peer, now: number): boolean {
-  return now > Math.max(lastReadAt, connectedAt) + SETTLED_MS;
 }
 
 /** A connection is redundant only if its peer has this many others. */
@@ -317,18 +307,15 @@ function hasOtherConnections({ gossip, now }: EngineState, peer: Peer): boolean 
   return gossip.degree(peer.id) >= SAFE_DEGREE || (peer.wasMet && now >= peer.connectedAt + SETTLED_MS);
 }
 
-/** The least useful connection: its peer is idle, is neither nearby nor a needed source, and has enough other connections. */
+/** The least useful connection: its peer is idle, is neither nearby nor a source, and has enough other connections. */
 export function redundantPeer(state: EngineState, isSpared = (_: Peer) => false): Peer | undefined {
   let chosen: Peer | undefined;
-  // In a live stream each neighbour that uploads is a source, so viewers would have no slot for those who lack one.
-  const needsSources = sourceCount(state) <= WANTED_SOURCES + 1;
   // Of idle peers, those that have left our meeting swarms go first.
   const worth = (peer: Peer) =>
     peer.pipeline.meter.rate(state.now) + peer.sent.rate(state.now) + peer.meetingSwarms.size;
   for (const peer of state.peers.values()) {
     if (!hasOtherConnections(state, peer) || peer.pipeline.size > 0) continue;
-    if (state.membership.isNear(peer.id) || (needsSources && isSource(peer, state.now)) || isSpared(peer))
-      continue;
+    if (state.membership.isNear(peer.id) || isSource(peer, state.now) || isSpared(peer)) continue;
     const order = chosen ? worth(peer) - worth(chosen) || (peer.id < chosen.id ? -1 : 1) : -1;
     if (order < 0) chosen = peer;
   }

@@ -46,20 +46,14 @@ function suggest(state: EngineState, { transfer, suggestions }: OpenContent): vo
   }
   suggestions.picker ??= new SuggestionPicker(geometry.pieceCount, identityOf(state.self, content) >>> 0);
   // Pieces that others wait for do not go to peers that fail to forward them.
-  const isTrusted = (peer: Peer) => !peer.freeRider && state.freeRiders.trusts(peer);
-  const trusted = served.filter(isTrusted);
-  // A piece that only such peers have counts as unsent.
-  const unforwarded = [...state.peers.values()].flatMap((peer) =>
-    trusted.length === 0 || isTrusted(peer) ? [] : (peer.remote(content)?.have ?? []),
-  );
+  const trusted = served.filter(({ freeRider }) => !freeRider);
   const recipients = (trusted.length > 0 ? trusted : served).map((peer) => ({
     peer: peer.id,
     lacks: (piece: number) => peer.wants(content, piece, true),
   }));
   const picks = suggestions.picker.pick(recipients, {
     budget: suggestionBudget(state, served, geometry.length(0)),
-    availability: (piece) =>
-      unforwarded.reduce((copies, have) => copies - Number(have.has(piece)), availability.of(piece)),
+    availability: (piece) => availability.of(piece),
     // With free riders fewer uplinks forward pieces, so ours repeats them before it is idle. New pieces still go first.
     repeat: now >= state.requestedAt + SPARE_AFTER_MS || served.some(({ freeRider }) => freeRider),
     ttlMs: options.suggestionMs,

@@ -3,8 +3,6 @@ import type { ContentId, PeerId } from "../../base/ids.ts";
 /** Decides which peers download but do not upload. */
 export interface FreeRiderPolicy {
   isFreeRider(ledger: Ledger): boolean;
-  /** True if the peer may get pieces that no other peer has: it forwarded enough of the earlier ones, or got few. */
-  trusts(ledger: Pick<Ledger, "exclusiveBytes" | "forwardedBytes">): boolean;
 }
 
 /** What a peer and we have exchanged. */
@@ -26,8 +24,6 @@ export interface Ledger {
 const MIN_RETURN_SHARE = 1 / 32;
 /** The share of exclusive bytes that a peer must forward. It is low because we see only some forwarding, and late. */
 const MIN_FORWARDED_SHARE = 1 / 8;
-/** A peer may have this many times `newcomerBytes` that it has not forwarded yet. */
-const CREDIT_FACTOR = 4;
 /** A seeder can judge only by forwarding, so it waits for this many times `newcomerBytes`. */
 const SEEDER_FACTOR = 4;
 
@@ -55,10 +51,6 @@ export class CreditThenReciprocity implements FreeRiderPolicy {
     return (
       exclusiveBytes >= SEEDER_FACTOR * this.#bytes && forwardedBytes < exclusiveBytes * MIN_FORWARDED_SHARE
     );
-  }
-
-  trusts({ exclusiveBytes, forwardedBytes }: Pick<Ledger, "exclusiveBytes" | "forwardedBytes">): boolean {
-    return exclusiveBytes - CREDIT_FACTOR * this.#bytes <= forwardedBytes / MIN_FORWARDED_SHARE;
   }
 }
 

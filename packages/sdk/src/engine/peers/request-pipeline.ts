@@ -59,7 +59,6 @@ export class RequestPipeline {
   #pendingBytes = 0;
   /** The most requests that the peer queues for us, as far as its `busy` rejections show. */
   #queueLimit: number;
-  #pausedUntil = 0;
   #respondedAt = 0;
   /** When the chunk that came last was requested, or the first one after a pause. */
   #deliveredSince = 0;
@@ -102,7 +101,7 @@ export class RequestPipeline {
 
   /** How many more chunks may be requested now; none during a snub. */
   freeSlots(now: number): number {
-    if (this.snubbed || now < this.#pausedUntil) return 0;
+    if (this.snubbed) return 0;
     return Math.min(this.#windowSlots, Math.ceil(this.#window.pacedBytes(now) / this.chunkBytes));
   }
 
@@ -171,8 +170,7 @@ export class RequestPipeline {
   }
 
   /** The peer rejected a request because its queue is full with what is in flight now. */
-  busy(now: number): void {
-    this.#pausedUntil = now + this.#options.busyPauseMs;
+  busy(): void {
     this.#queueLimit = Math.max(1, this.#requests.size);
   }
 

@@ -28,10 +28,8 @@ interface OfferSource extends OfferClaims {
   readonly via?: PeerId | undefined;
 }
 
-/** The share of connection slots that is reserved for newcomers and nearby peers: two of twelve. */
-const RESERVED_SHARE = 1 / 6;
 /** A peer with fewer connections than this is a newcomer. */
-export const NEWCOMER_DEGREE = 2;
+const NEWCOMER_DEGREE = 2;
 
 /**
  * Nearby peers are preferred for this share of the connections: three of the eight dialled, and four of all twelve.
@@ -230,9 +228,8 @@ export class Membership {
     if (dial?.ours && this.#self < peer && now < dial.since + CROSSING_MS) return "no";
     const { maxConnections } = this.#options;
     const near = dial?.near || (this.#comesFromNear(offer) && this.#freeNearSlots(maxConnections) > 0);
-    const mayUseReserved = near || (plays && !via) || (degree !== undefined && degree < NEWCOMER_DEGREE);
-    const slots = maxConnections - (mayUseReserved ? 0 : Math.floor(maxConnections * RESERVED_SHARE));
-    if (!dial && this.usedSlots >= slots) return mayUseReserved ? "full" : "no";
+    const mayEvict = near || (plays && !via) || (degree !== undefined && degree < NEWCOMER_DEGREE);
+    if (!dial && this.usedSlots >= maxConnections) return mayEvict ? "full" : "no";
     this.#dials.set(peer, { since: now, content, ours: false, near, plays, via });
     return "yes";
   }

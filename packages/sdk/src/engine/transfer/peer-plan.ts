@@ -25,8 +25,6 @@ interface PeerPlanInput {
   readonly starting: readonly PieceRun[];
   /** Nothing has been in flight for a while, so request even pieces that were not suggested. */
   readonly idle: boolean;
-  /** A want extends beyond its read-ahead window. */
-  readonly windowed: boolean;
 }
 
 /**
@@ -84,8 +82,6 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
   return requests;
 }
 
-/** At the front of a window, availability has only this weight, so that the front arrives sooner. */
-const FRONT_SHARE = 1 / 4;
 /** How many of its next pieces are reserved for a running origin request, unless it stalls. */
 const ORIGIN_RESERVED_PIECES = 2;
 /** The rest of that request ranks last and in reverse, so that peers and the origin meet in the middle. */
@@ -184,7 +180,7 @@ class UnrequestedPieces {
         const followsSuggestions = suggested && !isUrgent && one.window.kind !== "prefetch";
         const isSuggested = followsSuggestions && suggested.has(one.piece);
         if (followsSuggestions && !isSuggested && !idle) continue;
-        const rank = this.#rank(one, at) + (isSuggested ? SUGGESTED_RANK : 0);
+        const rank = this.#rank(one) + (isSuggested ? SUGGESTED_RANK : 0);
         if (rank >= bestRank) continue;
         const peerMs = supplier.deliveryMs(plannedBytes + transfer.geometry.length(one.piece));
         if (this.#isLeftToStream(one, supplier, peerMs) ?? this.#isLeftToOrigin(one, at, peerMs)) continue;
@@ -206,18 +202,14 @@ class UnrequestedPieces {
     return peerMs + COVERED_MARGIN_MS > originMs;
   }
 
-  /** `at` is the piece's position in the due list. */
-  #rank(one: DuePiece, at: number): number {
-    const { transfer, context, due, windowed } = this.#input;
+  #rank(one: DuePiece): number {
+    const { transfer, context } = this.#input;
     const { geometry, picker, availability } = transfer;
     const { piece } = one;
     if (this.#originNext(piece) !== undefined) return COVERED_RANK - piece;
-    // A window that ends before its want advances only when its front arrives.
-    const weighted = availability.of(piece) * (windowed ? FRONT_SHARE + at / due.length : 1);
     const inSequence = savesRequests(this.#input) ? geometry.piecesOf(geometry.resourceOf(piece)) : undefined;
     return picker.rank(one, {
-      availability: weighted,
-      live: geometry.isBroadcast,
+      availability: availability.of(piece),
       inSequence,
       now: context.now,
     });
@@ -254,9 +246,7 @@ class UnrequestedPieces {
     const { transfer, context } = this.#input;
     const { geometry, origin } = transfer;
     const resource = geometry.resourceOf(piece);
-    // Prefetching would slow a segment that has fallen back or the next one, and lower the bandwidth that the player measures.
-    if (window.kind === "prefetch") return transfer.wants.playing && origin.isInUse(context.now);
-    if (!context.hasOrigin) return false;
+    if (window.kind === "prefetch" || !context.hasOrigin) return false;
     const { stale, retryAt } = origin.status(resource);
     if (stale || retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;

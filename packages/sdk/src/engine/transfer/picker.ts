@@ -15,8 +15,6 @@ export interface Picker {
 interface RankContext {
   /** How many peers have the piece. */
   readonly availability: number;
-  /** Other viewers want the same pieces at the same time. */
-  readonly live: boolean;
   /** Its segment, if what is missing at the deadline should be adjacent, and so cost few origin requests. */
   readonly inSequence?: PieceRun | undefined;
   readonly now: number;
@@ -42,7 +40,7 @@ export class RarestFirst implements Picker {
     this.#runPieces = runPieces;
   }
 
-  rank(one: DuePiece, { availability, live, inSequence, now }: RankContext): number {
+  rank(one: DuePiece, { availability, inSequence, now }: RankContext): number {
     const { kind, endsAt, stream } = one.window;
     if (stream?.hasTail) return URGENT_RANK + tailFirstAt(one, stream, now) - now;
     if (kind === "file" && this.urgent(one, now)) return URGENT_RANK + one.dueAt - now;
@@ -50,8 +48,8 @@ export class RarestFirst implements Picker {
     const mixed = Math.imul(Math.floor(one.piece / this.#runPieces) ^ this.#salt, 0x9e3779b1);
     const tie = ((mixed ^ (mixed >>> 15)) >>> 0) / 2 ** 32;
     if (kind === "file") return availability + tie;
-    // A player needs the whole segment. A live one's first holder uploads each piece only once if its neighbours take different ones.
-    const order = inSequence ? this.#sequence(one.piece, inSequence) : availability + (live ? tie : 0);
+    // A player needs the whole segment.
+    const order = inSequence ? this.#sequence(one.piece, inSequence) : availability;
     return (kind === "playing" ? URGENT_RANK : 0) + endsAt - now + order;
   }
 

@@ -105,9 +105,8 @@ export class ContentTransfer implements TransferState {
     const { now } = context;
     if (this.rests()) return NOTHING;
     const idle = this.#isIdle(now);
-    const windowed = wants.edges().length > 0;
     const peerPlan = (due: readonly DuePiece[], starting: readonly OriginRun[] = []) => {
-      const requests = planPeers({ transfer: this, context, due, starting, idle, windowed });
+      const requests = planPeers({ transfer: this, context, due, starting, idle });
       // The responses may arrive before the next plan sees these requests.
       if (requests.length > 0) this.#busyAt = now;
       return requests;

@@ -294,24 +294,6 @@ export class Wants {
     this.#dueIsStale = true;
   }
 
-  /** The end of each read-ahead window that ends before its want. */
-  edges(): WindowEdge[] {
-    const edges: WindowEdge[] = [];
-    for (const active of this.#wants.values()) {
-      const { want } = active;
-      const readAheadEnd = this.#readAheadEnd(active);
-      const after = (end: number) =>
-        end < want.end ? this.#geometry.piecesIn(want.resource, end, want.end).first : undefined;
-      const piece = after(readAheadEnd);
-      if (piece !== undefined)
-        edges.push({
-          piece,
-          nextStep: after(Math.ceil(readAheadEnd / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES),
-        });
-    }
-    return edges;
-  }
-
   /** The head of each want, which is the piece with its next byte, and since when it is the head. */
   heads(): ReadonlyMap<number, number> {
     const first = ({ want, cursor }: ActiveWant) =>
@@ -393,11 +375,4 @@ const REPORTED_STEP_BYTES = 1 * MIB;
 function reportedEnd({ want, consumed }: ActiveWant, end: number): number {
   const step = Math.floor(end / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES;
   return end >= want.end || step <= consumed ? end : step;
-}
-
-interface WindowEdge {
-  /** The first piece beyond the window. */
-  readonly piece: number;
-  /** The first piece of the next reported step; undefined if the want ends before that. */
-  readonly nextStep: number | undefined;
 }
