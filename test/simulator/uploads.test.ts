@@ -149,3 +149,13 @@ fullTest("30 % free riders slow the others by at most a fifth, and are slower th
   // 1.39 to 2.08 in three worlds of either size, and 0.98 to 1.03 if all give.
   assert.ok(withRiders.penalty >= 1.3, summary);
 });
+
+test("the only seeder gets a file through, and sends it about once, although each chunk outlasts a snub", () => {
+  const world = new World({ seed: 1 });
+  const file = { ...simContent(1, [500_000]), origin: false };
+  const source = seeder(world, file, { link: link(0.024, 50) });
+  const { consumer } = visitor(world, file);
+  world.settle(300 * second);
+  assert.equal(consumer.received, 500_000);
+  assert.ok(source.uploadedBytes < 600_000, `It sent ${source.uploadedBytes} bytes.`);
+});

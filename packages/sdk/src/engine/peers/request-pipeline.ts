@@ -209,8 +209,11 @@ export class RequestPipeline {
 
   /** For when no other source has the peer's pieces, so that a long snub gains nothing. */
   shortenSnub(now: number): void {
-    if (this.#reviveAt !== undefined)
-      this.#reviveAt = Math.min(this.#reviveAt, now + SHORT_PAUSE_SHARE * this.#options.snubAfterMs);
+    if (this.#reviveAt === undefined) return;
+    const { snubAfterMs } = this.#options;
+    this.#reviveAt = Math.min(this.#reviveAt, now + SHORT_PAUSE_SHARE * snubAfterMs);
+    // A chunk may take it longer than that, and would then be cancelled and sent again for ever.
+    this.#gapMs = Math.max(this.#gapMs, snubAfterMs);
   }
 
   /** Ends an expired snub; true if it did. */
