@@ -22,6 +22,7 @@ const FORMATS: Readonly<Record<string, (value: number) => string>> = {
 
 const FACTS: Readonly<Record<string, (result: Result) => string>> = {
   command: ({ command }) => command,
+  seeds: ({ seeds }) => `${seeds}`,
   version: ({ version }) => version,
   cpu: ({ machine }) => machine.cpu,
   cores: ({ machine }) => `${machine.cores}`,

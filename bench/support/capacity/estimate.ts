@@ -4,7 +4,7 @@ import type { DialCost } from "./dial-cost.ts";
 import type { ManifestCosts } from "./manifest-costs.ts";
 import type { SignalingCosts } from "./signaling-costs.ts";
 
-/** `cpuUsPerReport` of `npm run bench -- reports`. */
+/** The CPU time of one report. It is assumed here; `npm run bench -- audience` includes the real one. */
 const REPORT_US = 79;
 
 export interface UnitCosts extends DialCost, SignalingCosts, ManifestCosts {

@@ -25,7 +25,7 @@ const KINDS = ["bare", "file", "share", "webtorrent"] as const;
 interface PairRound {
   /** After the warm-up; WebTorrent's from opening the magnet link. */
   readonly bytesPerSecond: number;
-  /** Of a share: from opening the share URL to the last byte. */
+  /** Of a share and of WebTorrent: from opening the URL to the last byte. */
   readonly wholeMs?: number;
   readonly cost: Cost;
 }
@@ -81,6 +81,10 @@ export async function pairCase(
     ...metric("pairWholeRatio", over(wholeRates, "bare")),
     ...metric("pairWebtorrentRatio", over(wholeRates, "webtorrent")),
     ...metric("pairWholeMs", wholeMs),
+    ...metric(
+      "pairWebtorrentMs",
+      results.webtorrent.flatMap((round) => round.wholeMs ?? []),
+    ),
   };
   const names = {
     bare: "pairBare",
@@ -143,7 +147,7 @@ async function torrentRound(given: PairGiven): Promise<PairRound> {
   const cost = counted();
   await sender.close();
   await receiver.close();
-  return { bytesPerSecond: (sizeBytes * 1000) / Number(wholeMs), cost };
+  return { bytesPerSecond: (sizeBytes * 1000) / Number(wholeMs), wholeMs: Number(wholeMs), cost };
 }
 
 async function sharedRound(given: PairGiven): Promise<PairRound> {
