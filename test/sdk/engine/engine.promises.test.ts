@@ -145,25 +145,6 @@ test("the distrust is short for a bad minute's broken promises and then doubles,
   assert.ok(record.isTrusted(now + 1));
 });
 
-test("a slow viewer that falls back before its turn promises nothing", () => {
-  const promises = (uploadBytesPerSecond: number) => {
-    const { stage, publish } = liveViewer();
-    stage.receives(A, { type: "have", handle: 1, request: 0, pieces: [0] });
-    stage.want({ content: liveContent(1).content, end: CHUNK, playing: true });
-    stage.input({ type: "upload-allowed", allowed: true, bytesPerSecond: uploadBytesPerSecond });
-    const effects = [...publish().play({ firstByteMs: 400, minBytesPerSecond: 1e9 }), ...stage.wait(300)];
-    assert.equal(of(effects, "fetch-origin").length, 1);
-    return [sent(effects, "expecting", B).length, sent(effects, "fetching", B).length];
-  };
-  assert.deepEqual(
-    [promises(50_000), promises(1e9)],
-    [
-      [0, 0],
-      [1, 1],
-    ],
-  );
-});
-
 test("a fallback takes along no pieces of a live segment that still have time", () => {
   const fetched = (coalesceMs: number) => {
     const { stage, publish, serve } = liveViewer();

@@ -178,17 +178,11 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "split-live-segments": ["transfer/expected-blocks.ts", "«geometry.isBroadcast» &&", "false", "lossy-cdn"],
     "relays-first": [SEGMENT_DEADLINE, "1 + «partCopies(segment, audience)» / 2", "0", "low-latency"],
     "catch-up": [SEGMENT_DEADLINE, "&& «catchesUp(segment, audience)»", "false", "short-mixed"],
-    "promise-only-in-turn": [
-      "handlers/segments.ts",
-      "«now < expected.until(blockOf(geometry, needed))»",
-      "false",
-      "dense-rush",
-    ],
     "correct-lateness": [
       "../client/segments/segment-history.ts",
       "«LATENESS_WEIGHT» * this",
       "0",
-      "starved-event",
+      "lossy-cdn",
     ],
     "floor-credit": ["../client/segments/buffer-floor.ts", "floorMs + «this.#creditMs»,", "0", "lossy-cdn"],
     "turns-by-uplink": [SEGMENT_DEADLINE, "«passedOnMs(middleOf(turn))» - HEAD", "0", "evening"],

@@ -12,7 +12,7 @@ import { reviewAudience } from "./audience.ts";
 import { checkConnectionsSoon } from "./connections.ts";
 import { abandonUnwanted, usedByOthers, yieldBackground } from "./downloads.ts";
 import { announceTimeoutAt, peersBeingDialled } from "./file-swarms.ts";
-import { arePeersFar, isOutOfTurn, onSegmentFallback } from "./segments.ts";
+import { arePeersFar, onSegmentFallback } from "./segments.ts";
 import { isInterestExpected } from "./sharing.ts";
 
 /*
@@ -61,9 +61,8 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   for (const run of plan.runs) {
     const fetch = newId(state);
     const { resource, first, limit, whole, isOnPeers, reason } = run;
-    const isUnpromised = transfer.wants.playing && isOutOfTurn(transfer, run, state.now);
-    transfer.origin.start({ ...run, fetch, isUnpromised, at: state.now, next: first });
-    if (transfer.wants.playing) onSegmentFallback(state, open, { ...run, isUnpromised });
+    transfer.origin.start({ ...run, fetch, at: state.now, next: first });
+    if (transfer.wants.playing) onSegmentFallback(state, open, run);
     state.effects.push({
       type: "fetch-origin",
       fetch,

@@ -8,7 +8,6 @@ import { type EngineState, type OpenContent, send } from "../state.ts";
 import { blockOf, blocksOf } from "../transfer/expected-blocks.ts";
 import type { OriginRun } from "../transfer/origin-runs.ts";
 import { blockTurnsMs, isRush } from "../transfer/segment-deadline.ts";
-import type { ContentTransfer } from "../transfer/transfer.ts";
 import { audienceOf, liveAudienceSize } from "./audience.ts";
 import { isFollower, isSource, SOURCE_MS } from "./sources.ts";
 
@@ -115,31 +114,15 @@ export function onSegmentPiece(
   if (peer.mayPromise(state.now)) expected.progressed(blockOf(geometry, piece), peer.id, state.now);
 }
 
-/**
- * True for a fallback within a block of a live segment that is left to other viewers. A slow link falls back long before its turn. Its
- * promise would keep faster viewers from fetching a block that it cannot pass on in time.
- */
-export function isOutOfTurn(
-  { geometry, expected }: ContentTransfer,
-  { needed }: OriginRun,
-  now: number,
-): boolean {
-  return geometry.isBroadcast && now < expected.until(blockOf(geometry, needed));
-}
-
 /** A shorter wait says nothing about the peers: their own origin request may not have been answered yet. */
 const MIN_PROMISE_MS = second / 4;
 
 /** A range of a segment is requested from the origin. If it has waited and no peer has its start, their promises came to nothing. */
-export function onSegmentFallback(
-  state: EngineState,
-  open: OpenContent,
-  run: OriginRun & { readonly isUnpromised: boolean },
-): void {
+export function onSegmentFallback(state: EngineState, open: OpenContent, run: OriginRun): void {
   const { now, peers } = state;
   const { content, geometry, wants, availability, expected } = open.transfer;
-  const { resource, needed, takenOver, isEarly, isUnpromised, reason } = run;
-  if (!isUnpromised) for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
+  const { resource, needed, takenOver, isEarly, reason } = run;
+  for (const block of blocksOf(geometry, run)) expected.fetching(block, now);
   if (isEarly) return;
   if (reason === "deadline" || reason === "takeover") open.fellBackAt = now;
   const waited = wants.ofResource(resource).find(({ since }) => now >= since + MIN_PROMISE_MS);

@@ -197,8 +197,7 @@ function fetchingRuns({ transfer, sentFetching, newPieces }: OpenContent): reado
   const settling = sentFetching.filter(
     (run) => pieces.isVerifying(run) || newPieces.some((piece) => inRun(run, piece)),
   );
-  const promised = origin.active.filter(({ isUnpromised }) => !isUnpromised);
-  return mergedRuns([...promised, ...settling]).slice(0, MAX_FETCHING_RUNS);
+  return mergedRuns([...origin.active, ...settling]).slice(0, MAX_FETCHING_RUNS);
 }
 
 function sameRuns(some: readonly PieceRun[], others: readonly PieceRun[]): boolean {

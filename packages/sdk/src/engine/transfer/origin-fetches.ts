@@ -15,8 +15,6 @@ export interface OriginFetch {
   readonly takenOver: boolean;
   /** It catches up, and so goes on although peers have its pieces; see `Deadline.catchUp`. */
   readonly isEarly?: boolean;
-  /** Peers are not told of it, and so do not wait for it. */
-  readonly isUnpromised?: boolean;
   /**
    * The pieces that the plan commits to. For a long request only the next few, so that peers can take over the rest.
    */
