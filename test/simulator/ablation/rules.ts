@@ -182,7 +182,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "../client/segments/segment-history.ts",
       "«LATENESS_WEIGHT» * this",
       "0",
-      "lossy-cdn",
+      "busy-evening",
     ],
     "floor-credit": ["../client/segments/buffer-floor.ts", "floorMs + «this.#creditMs»,", "0", "lossy-cdn"],
     "turns-by-uplink": [SEGMENT_DEADLINE, "«passedOnMs(middleOf(turn))» - HEAD", "0", "evening"],

@@ -54,19 +54,25 @@ export const AUDIENCE_GOALS: readonly GoalWorld[] = [
   {
     name: "office",
     about: "150 viewers behind a link that carries ten streams",
-    cpuSeconds: 90,
+    cpuSeconds: 300,
     run() {
       const office = { ...USUAL, world: "office", viewers: 150 } as const;
-      const shared = runWorld({ ...office, measuredMs: 32 * second });
+      // Single seeds have 1.0 to 1.6 copies, and any change to the engine draws them anew.
+      const shared = [1, 2, 3, 4].map((seed) => runWorld({ ...office, seed, measuredMs: 32 * second }));
       const plain = runWorld({ ...office, hasPeers: false });
       return [
         {
           name: "copies",
-          value: Math.max(...siteCopies(shared, office)),
-          goal: "≤ 1.5",
-          meaning: "streams over the link, once all have joined",
+          value: mean(shared.flatMap((one) => siteCopies(one, office))),
+          goal: "≤ 1.4",
+          meaning: "streams over the link, once all have joined; mean of four seeds",
         },
-        ...showMetrics(shared, { stalls: "= 0" }),
+        {
+          name: "stalls",
+          value: Math.max(...shared.map(({ stalls }) => stalls)),
+          goal: "= 0",
+          meaning: "of all viewers together, in the worst seed",
+        },
         {
           name: "stalledShareNone",
           value: plain.stalledShare,
