@@ -65,7 +65,7 @@ export const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   catalogueSmallStore: sim("catalogue --peers 100 --watched on", 3),
   mixed: sim("event --peers 200 --origin 4000 --homes mixed", 3),
   city: sim("event --peers 200 --origin 4000", 3),
-  crowdedOrigin: sim("event --peers 200", 1),
+  crowdedOrigin: sim("event --peers 200", 3),
   parts: sim("low-latency --peers 100 --kbit 600,1200,2500", 1),
   evening: sim("evening", 10),
   steadyEvening: sim("evening --fades off", 10),

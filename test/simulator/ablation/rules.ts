@@ -182,7 +182,11 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "../client/segments/segment-history.ts",
       "«LATENESS_WEIGHT» * this",
       "0",
-      "busy-evening",
+      {
+        lacking: "a busy CPU that delays a segment between the engine and the player",
+        file: "../client/segments/segment-history.test.ts",
+        name: "after a segment that waited and came late the next ones do not wait, until that has faded",
+      },
     ],
     "floor-credit": ["../client/segments/buffer-floor.ts", "floorMs + «this.#creditMs»,", "0", "lossy-cdn"],
     "turns-by-uplink": [SEGMENT_DEADLINE, "«passedOnMs(middleOf(turn))» - HEAD", "0", "evening"],

@@ -42,7 +42,6 @@ export const VIDEO_TRIALS = {
   "live-traces": burstyLinks,
   evening: (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true })),
   "short-evening": (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true }, { segmentSeconds: 2 })),
-  "busy-evening": busyEvening,
   "lossy-cdn": (seed) => event(seed, 6, { homes: "continent", originMbit: HD_CDN.originMbit }),
   "hd-mixed": (seed, scale) => event(seed, 100 * scale, { ...HD_CDN, homes: "mixed", seconds: 60 }),
   "short-mixed": (seed, scale) =>
@@ -112,14 +111,6 @@ function spellEvent(seed: number): Costs {
   const show = new Show(plan);
   addSpell(show, { kind: "slow-peers", fromMs: 50 * second, untilMs: 70 * second }, seed);
   return live({ ...plan, span: { ...plan.span, fromMs: 90 * second } }, show);
-}
-
-/** The viewers of `short-evening`, whose pages have long tasks throughout. */
-function busyEvening(seed: number): Costs {
-  const plan = eveningWorld({ seed, viewers: 5, hasPeers: true }, { segmentSeconds: 2, seconds: 60 });
-  const show = new Show(plan);
-  addSpell(show, { kind: "starved", fromMs: 20 * second, untilMs: 60 * second }, seed);
-  return live(plan, show);
 }
 
 function burstyLinks(seed: number): Costs {
