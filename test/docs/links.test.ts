@@ -43,7 +43,10 @@ test("every source file that the page on the architecture names is there", () =>
 
 test("every page and anchor that a message or comment names is there", () => {
   // Installation tests make up pages, and released fixtures name those of their time.
-  const sources = files.filter((file) => !/\.md$|^test\/(install|released\/fixtures)\//.test(file));
+  // A template's links are checked in its page.
+  const sources = files.filter(
+    (file) => !/\.md$|^test\/(install|released\/fixtures)\/|^bench\/results\/templates\//.test(file),
+  );
   const named = sources.flatMap((file) =>
     Array.from(readFileSync(join(root, file), "utf8").matchAll(NAMED_PAGE), ([link]) => ({ file, link })),
   );

@@ -194,7 +194,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "long-fallback-runs": ["transfer/origin-needs.ts", "«needs.size > 0»", "false", "short-evening"],
     "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
     "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "starved-event"],
-    "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "dense-rush"],
+    "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "large-traces"],
     "join-with-buffer": [SEGMENT_DEADLINE, "«dueInMs > MIN_JOINING_BUFFER_MS»", "true", "short-evening"],
     "spare-full-origin": [SEGMENT_DEADLINE, "if («isOriginBehind»)", "false", "event"],
     "peers-before-full-origin": [
@@ -203,7 +203,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "undefined",
       "small-rush",
     ],
-    "connect-first": [SEGMENT_DEADLINE, "«segment.count < JOINING_SEGMENTS»", "false", "small-rush"],
+    "connect-first": [SEGMENT_DEADLINE, "«segment.count < JOINING_SEGMENTS»", "false", "rush"],
     "large-audience-waits": [SEGMENT_DEADLINE, 'Ms: «audience.size === "small"»', "true", "dense-rush"],
     "no-floor-in-rush": [SEGMENT_DEADLINE, "«watchedMs < RUSH_MS»", "false", "dense-rush"],
     "await-expecting": [SEGMENT_DEADLINE, "«MAX_TURNS_MS»,", "0", "dense-rush"],

@@ -39,7 +39,8 @@ export const VIDEO_TRIALS = {
   "strict-nat": (seed) => watch(audience("live", seed, { viewers: 30, pairs: 0.3 })),
   "low-latency": (seed, scale) =>
     watch(withSlowLinks(audience("low-latency", seed, { viewers: 20 * scale }))),
-  "live-traces": burstyLinks,
+  "live-traces": (seed) => burstyLinks(seed, 6),
+  "large-traces": (seed) => burstyLinks(seed, 18),
   evening: (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true })),
   "short-evening": (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true }, { segmentSeconds: 2 })),
   "lossy-cdn": (seed) => event(seed, 6, { homes: "continent", originMbit: HD_CDN.originMbit }),
@@ -113,9 +114,9 @@ function spellEvent(seed: number): Costs {
   return live({ ...plan, span: { ...plan.span, fromMs: 90 * second } }, show);
 }
 
-function burstyLinks(seed: number): Costs {
+function burstyLinks(seed: number, viewers: number): Costs {
   const { stalledSeconds, kbit, offload } = runTraces(
-    { seed, viewers: 6, hasPeers: true },
+    { seed, viewers, hasPeers: true },
     { links: "bursty", seconds: 60 },
   );
   return { stalledSeconds, msPerMbit: 1e6 / kbit, originShare: 1 - offload };
