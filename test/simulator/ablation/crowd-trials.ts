@@ -1,6 +1,5 @@
 import { MIB } from "#sdk/base/bytes.ts";
 import { minute, second } from "#sdk/base/time.ts";
-import { churnWorld } from "../scenarios/churn.ts";
 import { crowdWorld } from "../scenarios/flash-crowd.ts";
 import { HomeSwarm } from "../scenarios/home-swarm.ts";
 import { oneSeeder } from "../scenarios/one-seeder.ts";
@@ -18,23 +17,19 @@ export const CROWD_TRIALS = {
   "long-crowd": (seed, scale) => flashCrowd({ seed, peers: 24 * scale, bytes: 50_000_000 }),
   riders: (seed, scale) => freeRiders({ seed, peers: 20 * scale, bytes: 8_000_000 }),
   "long-riders": (seed, scale) => freeRiders({ seed, peers: 20 * scale, bytes: 50_000_000 }),
-  churn: (seed, scale) => {
-    const { world } = churnWorld({ seed, peers: 16 * scale, bytes: 6_000_000 }, quiet).swarm;
-    return downloads(world);
-  },
-  kraken: (seed, scale) => {
-    const size = { pieces: 48, pieceBytes: 4 * MIB, bytesPerSecond: 300e6 };
-    const { tookMs, unfinished, seederCopies } = oneSeeder(
-      { seed, peers: 40 * scale, progress: quiet },
-      size,
-    );
-    return { ...times(tookMs), unfinished, seederCopies };
-  },
+  kraken: (seed, scale) => kraken(seed, 40 * scale),
+  "large-kraken": (seed) => kraken(seed, 240),
   "idle-visitors": idleVisitors,
   "sudden-crowd": suddenCrowd,
 } satisfies Trials;
 
 function quiet(): void {}
+
+function kraken(seed: number, peers: number): Costs {
+  const size = { pieces: 48, pieceBytes: 4 * MIB, bytesPerSecond: 300e6 };
+  const { tookMs, unfinished, seederCopies } = oneSeeder({ seed, peers, progress: quiet }, size);
+  return { ...times(tookMs), unfinished, seederCopies };
+}
 
 function flashCrowd(size: Size): Costs {
   const { world } = crowdWorld(size, true, quiet);

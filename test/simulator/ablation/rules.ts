@@ -345,7 +345,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "extra-slots-for-idle": ["handlers/uploads.ts", "options.uploadSlots + «idle»", "0", "crowd"],
   },
   DialPolicy: {
-    "dial-ramp": ["handlers/contents.ts", "dialRamp: «origin» ?", "true", "churn"],
+    "dial-ramp": ["handlers/contents.ts", "dialRamp: «origin» ?", "true", "large-kraken"],
     "seeders-first": [
       "swarm/membership.ts",
       "«Number(mayServe(b)) - Number(mayServe(a))»",
