@@ -13,8 +13,8 @@ import { type Ladder, type Playlist, Recording, segmentBytes } from "../video/pl
 import { ServicePlaylist } from "../video/service-playlist.ts";
 import { World, type WorldOptions } from "../world.ts";
 import { OriginBytes } from "./origin-bytes.ts";
-import type { Trace } from "./traces.ts";
-import { DOWN_PER_TRACED_UP, type Visit } from "./viewers.ts";
+import { DOWN_PER_TRACED_UP, kbitAt, type Trace } from "./traces.ts";
+import type { Visit } from "./viewers.ts";
 
 export type Programme =
   | ({ readonly type: "live" } & BroadcastOptions)
@@ -66,8 +66,6 @@ export const ENGINE_BYTES = 175_000;
 /** Round trips and CPU time until loaded scripts run. Assumed. */
 const SCRIPT_START_MS = 400;
 const FADED_SHARE = 1 / 10;
-/** A packet that starts at a rate of zero would never arrive. */
-const MIN_TRACE_KBIT = 50;
 /** The signaling server's default. */
 const RANDOM_SHARE = 0.3;
 
@@ -182,7 +180,7 @@ export class Show {
 
   #follow(host: SimHost, trace: Trace, at: number): void {
     const { downlink, uplink } = host.link;
-    downlink.bytesPerSecond = (Math.max(MIN_TRACE_KBIT, trace[at % trace.length] ?? 0) * MBIT) / 1000;
+    downlink.bytesPerSecond = (kbitAt(trace, at) * MBIT) / 1000;
     uplink.bytesPerSecond = downlink.bytesPerSecond / DOWN_PER_TRACED_UP;
     if (!host.hasLeft) this.world.queue.after(second, () => this.#follow(host, trace, at + 1));
   }

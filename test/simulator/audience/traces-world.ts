@@ -5,8 +5,8 @@ import { HD_KBIT } from "../video/playlist.ts";
 import { CONTAINER, type EventSettings, liveProgramme } from "./event-world.ts";
 import { mean, measure, type ShowResult } from "./measure.ts";
 import { Show } from "./show.ts";
-import { generateTrace, TRACE_KINDS, type Trace } from "./traces.ts";
-import { DOWN_PER_TRACED_UP, type Visit } from "./viewers.ts";
+import { DOWN_PER_TRACED_UP, generateTrace, TRACE_KINDS, type Trace } from "./traces.ts";
+import type { Visit } from "./viewers.ts";
 
 /** They join first, on links of 50 Mbit/s down and 10 up. */
 const STEADY_SHARE = 1 / 3;

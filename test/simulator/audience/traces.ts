@@ -4,6 +4,16 @@ import type { Random } from "#sdk/base/random.ts";
 /** A downlink's throughput in each second, kbit/s. */
 export type Trace = readonly number[];
 
+/** No trace has an uplink, so it is assumed. */
+export const DOWN_PER_TRACED_UP = 5;
+/** A packet that starts at a rate of zero would never arrive. */
+const MIN_TRACE_KBIT = 50;
+
+/** The downlink in this second. A trace starts over at its end. */
+export function kbitAt(trace: Trace, second: number): number {
+  return Math.max(MIN_TRACE_KBIT, trace[second % trace.length] ?? 0);
+}
+
 export const TRACE_KINDS = ["slow", "bursty", "step"] as const;
 export type TraceKind = (typeof TRACE_KINDS)[number];
 

@@ -16,9 +16,6 @@ export interface Viewer extends Pick<PlayerOptions, "maxRendition" | "shares" | 
   readonly trace?: Trace | undefined;
 }
 
-/** No trace has an uplink, so it is assumed. */
-export const DOWN_PER_TRACED_UP = 5;
-
 /** A viewer's stay in the simulated time. */
 export interface Visit {
   readonly viewer: Viewer;
