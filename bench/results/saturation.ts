@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { cpus } from "node:os";
+import { statOf } from "../support/browser-processes.ts";
 import { sum } from "../support/results.ts";
 import type { Figures } from "./data.ts";
 
@@ -36,16 +37,8 @@ function othersTicks(): number {
   return stolen + sum(pids.map(ticksOf));
 }
 
+/** With its children that have ended. 0 if it has just ended itself. */
 function ticksOf(pid: string): number {
-  try {
-    // From the third field of proc_pid_stat(5) on: the name before it may have spaces.
-    const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
-      .replace(/^.*\) /s, "")
-      .split(" ")
-      .map(Number);
-    return Number(fields[6]) & KERNEL_THREAD_FLAG ? 0 : sum(fields.slice(11, 15));
-  } catch {
-    // It has just ended.
-    return 0;
-  }
+  const fields = statOf(pid).map(Number);
+  return Number(fields[6]) & KERNEL_THREAD_FLAG ? 0 : sum(fields.slice(11, 15));
 }

@@ -38,7 +38,7 @@ export function folderBytes(folder: string): number {
 }
 
 /** The fields of `/proc/PID/stat` from the state on; the name before it may contain spaces. */
-function statOf(pid: number | string): string[] {
+export function statOf(pid: number | string): string[] {
   const stat = read(`/proc/${pid}/stat`);
   return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }
