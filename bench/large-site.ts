@@ -43,8 +43,9 @@ function publish({ origin, signalUrl }: Stage, name: Name): void {
     window.times = Rivulet.current.ready.then(async () => {
       const readyMs = performance.now();
       await (await Rivulet.current.fetch("${pathOf(0)}")).arrayBuffer();
-      if (!Rivulet.current.lists("${pathOf(0)}")) throw new Error("The file is not listed.");
-      return { readyMs, firstFileMs: performance.now() };
+      const firstFileMs = performance.now();
+      if (!(await Rivulet.current.lookUp("${pathOf(0)}"))) throw new Error("The file is not listed.");
+      return { readyMs, firstFileMs };
     });
   </script>`;
   origin.files.set(`/${name}/index.html`, Buffer.from(tag + script));
