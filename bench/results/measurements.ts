@@ -19,8 +19,8 @@ const SEEDS_WATCHED = "--watched on --quota 2048";
 
 /** The benchmarks run first, one at a time. The simulations then share all cores, so the longest come first. */
 export const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
-  hd: bench("internet evening --runs 3"),
-  distant: bench("internet evening --rtt 80 --loss 0.3 --runs 2"),
+  hd: bench("internet evening --scale 0.625 --runs 3"),
+  distant: bench("internet evening --scale 0.625 --rtt 80 --loss 0.3 --runs 2"),
   vod: bench("internet vod --service --p2pml --plain --only mappedVod,serviceVod,p2pmlVod,plainVod --runs 2"),
   fullOrigin: bench("internet full-origin --runs 2"),
   slowHls: bench(`internet traces ${PUFFER} --only traces,p2pmlTraces,plainTraces --runs 2`),
