@@ -1,4 +1,6 @@
-/** The middle value; the upper one of the two middle ones when their number is even, 0 of none. */
+/** The middle value, or the mean of the two middle ones; 0 of none. */
 export function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
+  const sorted = [...values].sort((a, b) => a - b);
+  const middle = (sorted.length - 1) / 2;
+  return ((sorted[Math.floor(middle)] ?? 0) + (sorted[Math.ceil(middle)] ?? 0)) / 2;
 }
