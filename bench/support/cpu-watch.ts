@@ -36,7 +36,7 @@ export function cpuUseOf(idleShares: readonly number[]): CpuUse {
   };
 }
 
-function cpuTimes(): { readonly idleMs: number; readonly totalMs: number } {
-  const all = cpus().map(({ times }) => times);
+export function cpuTimes(cores = cpus()): { readonly idleMs: number; readonly totalMs: number } {
+  const all = cores.map(({ times }) => times);
   return { idleMs: sum(all.map(({ idle }) => idle)), totalMs: sum(all.flatMap(Object.values)) };
 }

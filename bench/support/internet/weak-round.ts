@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { bundlePage } from "../../../test/support/pages/bundle-page.ts";
+import { cpuTimes } from "../cpu-watch.ts";
 import { openMedia } from "../media-library.ts";
-import { sum } from "../results.ts";
 import type { Frame } from "./options.ts";
 import { HLS } from "./player-page.ts";
 import { publishVideo } from "./published-video.ts";
@@ -49,7 +49,10 @@ export async function weakRound(
   const device = await open(true);
   const others = [];
   while (others.length < VIEWERS) others.push(await open(false));
-  const read = async () => ({ ...(await device.page.evaluate(() => window.weakTotals())), ...firstCore() });
+  const read = async () => ({
+    ...(await device.page.evaluate(() => window.weakTotals())),
+    ...cpuTimes(cpus().slice(0, 1)),
+  });
 
   await device.visit();
   await pause(ALONE_MS);
@@ -67,9 +70,4 @@ export async function weakRound(
     coreBusy: 1 - change("idleMs") / change("totalMs"),
     uploadedMB: change("uploadedBytes") / 1e6,
   };
-}
-
-function firstCore(): { idleMs: number; totalMs: number } {
-  const times = cpus()[0]?.times;
-  return { idleMs: times?.idle ?? 0, totalMs: sum(Object.values(times ?? {})) };
 }

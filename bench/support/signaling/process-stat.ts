@@ -1,15 +1,14 @@
 import { readFileSync } from "node:fs";
+import { statOf } from "../browser-processes.ts";
 
 /** `getconf CLK_TCK`: 100 on every Linux that Node runs on. */
 const TICK_MS = 10;
-/** proc(5), /proc/pid/stat: utime and stime are fields 14 and 15; the second one, in parentheses, may hold spaces. */
-const UTIME = 14 - 3;
 
 /** CPU time that a process has used, all its threads together, in ms. Throws when there is no such process. */
 export function cpuTimeMs(pid: number): number {
-  const text = readFileSync(`/proc/${pid}/stat`, "latin1");
-  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[UTIME]) + Number(fields[UTIME + 1])) * TICK_MS;
+  const [user, system] = statOf(pid).slice(11, 13);
+  if (system === undefined) throw new Error(`Process ${pid} has ended.`);
+  return (Number(user) + Number(system)) * TICK_MS;
 }
 
 /** The most resident memory that a process has had. */
