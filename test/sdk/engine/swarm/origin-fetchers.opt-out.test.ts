@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { OriginFetchers } from "#sdk/engine/swarm/origin-fetchers.ts";
+import { OriginFetchers, WITHDRAWN } from "#sdk/engine/swarm/origin-fetchers.ts";
 import { CONTENT, of, peerNo, Stage, sent } from "../../../support/engine/stage.ts";
 
 /** A neighbour requests 400 kB/s for 24 s, and its pongs wait behind the uplink's queue. True if we still report ourselves. */
@@ -34,7 +34,12 @@ function staysFetcher({ bytesPerMs, members }: { bytesPerMs: number; members: nu
       stage.input({ type: "read", read, data: { byteLength: 16_384 } });
     }
     const reported = sent(effects, "roster").flatMap((frame) => frame.entries);
-    if (reported.some(({ peer, age }) => peer === self && age === 0)) reportedAt = ms;
+    const ownAges = reported.filter(({ peer }) => peer === self).map(({ age }) => age);
+    assert.ok(
+      !ownAges.includes(WITHDRAWN),
+      "Our entry must expire, so that all peers drop it at the same time.",
+    );
+    if (ownAges.includes(0)) reportedAt = ms;
     stage.wait(20);
   }
   return reportedAt > 16_000;
