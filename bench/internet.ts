@@ -131,7 +131,9 @@ for (const scenario of scenarios)
     for (const [name, round] of Object.entries(ROUNDS[scenario])) {
       if (only && !only.includes(name)) continue;
       const cpuUse = watchCpu();
-      const measured = { ...(await round(stage)), ...cpuUse() };
+      const own = await round(stage);
+      // A round may report the load of its measured part instead.
+      const measured = { ...cpuUse(), ...own };
       rounds.set(name, [...(rounds.get(name) ?? []), measured]);
       const shown = Object.entries(measured).map(([field, value]) => `${field} ${rounded(value)}`);
       console.log(`${name}, round ${run}: ${shown.join(", ")}`);

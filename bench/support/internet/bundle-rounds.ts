@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { brotliCompressSync, constants } from "node:zlib";
 import type { Page } from "puppeteer-core";
 import { program } from "../../../scripts/setup/programs.mjs";
+import { watchCpu } from "../cpu-watch.ts";
 import { numberIn, PreparedPage } from "./prepared-page.ts";
 import type { InternetStage, Measurements } from "./stage.ts";
 import { Visitor } from "./visitor.ts";
@@ -34,7 +35,10 @@ export async function bundleRound(
   const device = isBusy ? await busyDevice(stage) : undefined;
   const plain = await site.visit("plain", doneMs, device?.visitor);
   const uploadedBefore = await site.uploadedBytes();
+  // Of this visit only: Brotli and the holders' downloads fill the cores before it.
+  const cpuUse = watchCpu();
   const shared = await site.visit("rivulet", doneMs, device?.visitor);
+  const cpu = cpuUse();
   await device?.close();
   const uploadedBytes = (await site.uploadedBytes()) - uploadedBefore;
   await site.close();
@@ -44,6 +48,7 @@ export async function bundleRound(
     timeRatio: shared.seen / plain.seen,
     offload: 1 - shared.originBytes / plain.originBytes,
     uploadedPerSavedByte: uploadedBytes / Math.max(1, plain.originBytes - shared.originBytes),
+    ...cpu,
   };
 }
 
