@@ -37,8 +37,8 @@ function othersTicks(): number {
   return stolen + sum(pids.map(ticksOf));
 }
 
-/** With its children that have ended. 0 if it has just ended itself. */
+/** With its children that have ended, except for init, which adopts the processes of our closed browsers. 0 if it has just ended. */
 function ticksOf(pid: string): number {
   const fields = statOf(pid).map(Number);
-  return Number(fields[6]) & KERNEL_THREAD_FLAG ? 0 : sum(fields.slice(11, 15));
+  return Number(fields[6]) & KERNEL_THREAD_FLAG ? 0 : sum(fields.slice(11, pid === "1" ? 13 : 15));
 }
