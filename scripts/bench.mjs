@@ -38,6 +38,7 @@ function bench() {
     // Elsewhere the bench says that it cannot run, which matters more than a missing program.
     if (["internet", "sites"].includes(name) && process.platform === "linux" && process.getuid() === 0)
       for (const needed of ["chromium-headless-shell", "ffmpeg", "nginx", "openssl"]) ensureProgram(needed);
+    if (name === "internet" && args.includes("weak")) ensureProgram("chromium-87");
     if (name === "internet" && mayRunP2pMediaLoader()) ensureTestPackages("third-party");
     if (name === "nat" && process.platform === "linux" && process.getuid() === 0)
       for (const needed of ["chromium-headless-shell", "firefox", "turnserver"]) ensureProgram(needed);
