@@ -2,12 +2,15 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { root } from "../../scripts/root.mjs";
 import { type Figures, figuresOf, ofSeeds, type Result } from "./data.ts";
 import { commandOf, type Measurement, TRACES } from "./measurements.ts";
 import { saturationOf, watchOthers } from "./saturation.ts";
 
 const LOGS = "node_modules/.cache/rivulet/results";
+/** A closed browser's processes outlive it for a moment, and would count as other programs. */
+const EXIT_MS = 3000;
 
 export type Measured = Pick<Result, "command" | "seeds" | "date" | "seconds" | "saturated" | "figures">;
 
@@ -29,6 +32,7 @@ export async function measure(name: string, measurement: Measurement, traces: st
 async function bench(name: string, args: readonly string[]): Promise<Pick<Result, "saturated" | "figures">> {
   const othersShare = watchOthers();
   const figures = await run(name, ["scripts/bench.mjs", ...args]);
+  await pause(EXIT_MS);
   const saturated = saturationOf(figures, othersShare());
   return { ...(saturated && { saturated }), figures };
 }
