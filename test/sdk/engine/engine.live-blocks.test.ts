@@ -171,3 +171,18 @@ test("such a viewer, who cannot cancel, starts each request after a random delay
 test("a seeder fetches all of it immediately", () => {
   assert.deepEqual(new Set(times(viewer({ options: { seedsLive: true } }).play())), new Set([0]));
 });
+
+test("a viewer who has cancelled a request that a peer sent too starts its next one a little later", () => {
+  const { stage, live, play } = viewer();
+  for (let tries = 0; tries < 20 && of(stage.effects, "cancel-origin").length === 0; tries++) {
+    const want = { content: live.content, resource: stage.publish(live, 1), end: CHUNK, playing: true };
+    const [request] = of(stage.want(want, { firstByteMs: 60 * second }), "fetch-origin");
+    assert.ok(request, "without a collision, the request starts immediately");
+    const { fetch, first } = request;
+    stage.fetches(A, { first, count: 1 });
+    stage.input({ type: "found", content: live.content, piece: first });
+    stage.input({ type: "origin-done", fetch });
+  }
+  const [{ atMs = 0 } = {}] = play(12);
+  assert.ok(atMs > 0 && atMs <= 250, `it started after ${atMs} ms`);
+});

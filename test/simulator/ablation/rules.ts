@@ -192,6 +192,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "turns-by-uplink": [SEGMENT_DEADLINE, "«passedOnMs(middleOf(turn))» - HEAD", "0", "evening"],
     "shared-turns": [SEGMENT_DEADLINE, "«request» * untilFallbackMs", "0", "evening"],
     "long-fallback-runs": ["transfer/origin-needs.ts", "«needs.size > 0»", "false", "short-evening"],
+    "collision-backoff": ["handlers/segments.ts", "next() * «MAX_BACKOFF_MS»", "0", "few-parts"],
     "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
     "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "starved-event"],
     "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "large-traces"],

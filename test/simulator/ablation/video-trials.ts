@@ -39,6 +39,11 @@ export const VIDEO_TRIALS = {
   "strict-nat": (seed) => watch(audience("live", seed, { viewers: 30, pairs: 0.3 })),
   "low-latency": (seed, scale) =>
     watch(withSlowLinks(audience("low-latency", seed, { viewers: 20 * scale }))),
+  // Blocking playlist reloads make all request each part at the same moment.
+  "few-parts": (seed) => {
+    const { programme } = audience("low-latency", seed, { settings: { kbit: [1500] } });
+    return live({ ...audience("live", seed, { world: "few", viewers: 4, settings: {} }), programme });
+  },
   "live-traces": (seed) => burstyLinks(seed, 6),
   "large-traces": (seed) => burstyLinks(seed, 18),
   evening: (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true })),

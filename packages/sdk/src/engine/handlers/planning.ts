@@ -12,7 +12,7 @@ import { reviewAudience } from "./audience.ts";
 import { checkConnectionsSoon } from "./connections.ts";
 import { abandonUnwanted, usedByOthers, yieldBackground } from "./downloads.ts";
 import { announceTimeoutAt, peersBeingDialled } from "./file-swarms.ts";
-import { arePeersFar, onSegmentFallback } from "./segments.ts";
+import { arePeersFar, onOriginCancelled, onSegmentFallback } from "./segments.ts";
 import { isInterestExpected } from "./sharing.ts";
 
 /*
@@ -52,6 +52,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   });
   if (withOrigin) onOriginPlanned(state, open, plan.wakeAt);
   for (const fetch of plan.cancel) state.effects.push({ type: "cancel-origin", fetch });
+  if (plan.cancel.length > 0) onOriginCancelled(state, open);
   // If no suggestions come, we pick for ourselves after `idleAfterMs`.
   const isIdle = plan.requests.length === 0 && !transfer.wants.isEmpty;
   if (isIdle && suppliers.some(({ serving, suggested }) => serving && suggested))

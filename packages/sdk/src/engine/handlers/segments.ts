@@ -70,7 +70,8 @@ function drawTurns(
   );
   const bytesPerSecond = uploadAllowed ? Math.min(provenBytesPerSecond, state.uploadBytesPerSecond) : 0;
   const uploadMs = isSplit ? (bytes * second) / bytesPerSecond : 0;
-  const backoffMs = want.isWholeOnly ? MAX_BACKOFF_MS * random.next() : 0;
+  // A whole segment's request is never cancelled for a peer's, which would start the backoff.
+  const backoffMs = want.isWholeOnly ? MAX_BACKOFF_MS * random.next() : (open.turnBackoffMs ?? 0);
   const { expected, origin } = open.transfer;
   const turnsMs = blockTurnsMs(
     want.deadline,
@@ -87,11 +88,18 @@ function drawTurns(
   for (const [at, block] of blocks.entries()) expected.setTurn(block, now + (turnsMs[at] as number));
 }
 
-/**
- * Live players reload the playlist at the same interval, so two may request each segment at the same moment. A request without `Range` is
- * never cancelled for a peer's, so it starts after a random delay of up to several times what a `fetching` frame takes to reach a peer.
- */
+/** Several times what a `fetching` frame takes to reach a peer. */
 const MAX_BACKOFF_MS = second / 4;
+
+/**
+ * Two live viewers who request a segment at the same moment both start its download, and one cancels. Their players reload the
+ * playlist at the same interval, so that would repeat for each segment. All viewers of LL-HLS request each part together. The
+ * one who cancels therefore delays its turns at random.
+ */
+export function onOriginCancelled(state: EngineState, open: OpenContent): void {
+  if (open.transfer.geometry.isBroadcast && liveAudienceSize(state, open) !== "large")
+    open.turnBackoffMs = state.random.next() * MAX_BACKOFF_MS;
+}
 
 /** True for a peer that uploads, and has lately played what we play. */
 function mayFetchToo(state: EngineState, peer: Peer): boolean {

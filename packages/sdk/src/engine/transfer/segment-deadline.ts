@@ -179,7 +179,7 @@ interface TurnFacts {
   readonly isFar: boolean;
   /** The origin gets no `Range` or ignores it, so all blocks share one turn. */
   readonly isWholeOnly: boolean;
-  /** The random delay of a viewer in a small audience who cannot cancel a request that a peer sends too. */
+  /** The random delay of a viewer in a small audience who has started the same download as a peer. */
   readonly backoffMs: number;
 }
 
