@@ -3,7 +3,7 @@ import { after, before, describe, it } from "node:test";
 import { splitManifest } from "#sdk/cli/manifest-split.ts";
 import { formatManifest, formatResource, parseManifest } from "#sdk/content/manifest.ts";
 import { partPath } from "#sdk/content/manifest-parts.ts";
-import type { Stage } from "../../support/pages/stage.ts";
+import { blankPage, type Stage } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
 import {
   controlled,
@@ -52,5 +52,19 @@ describe("a site with a split manifest", () => {
       assert.deepEqual(shared.map(({ path }) => path).sort(), ["a.bin", "b.bin", "image.svg"]);
     }
     assert.deepEqual(stage.origin.log.requests(partOf.get("unused.bin") as string), []);
+  });
+
+  it("requests each part once where the parts are in the folder that they list", async () => {
+    const { files, log } = stage.origin;
+    const { parts = [] } = parseManifest(new TextDecoder().decode(files.get("/rivulet.json")));
+    const paths = parts.map(({ id }) => `/${partPath(id)}`);
+    for (const path of paths) files.set(`/assets${path}`, files.get(path) as Uint8Array);
+    files.set("/assets/rivulet.json", text(formatManifest({ base: undefined, resources: [], parts })));
+    files.set("/beside.html", text(blankPage(stage.signalUrl).replace("/rivulet.json", "/assets$&")));
+    const { page } = await stage.open("/beside.html");
+    await page.evaluate("Rivulet.current.ready");
+    for (const [name, size] of Object.entries(SIZES))
+      assert.equal(await page.evaluate(`Rivulet.current.lookUp("/assets/${name}")`), size);
+    assert.equal(Math.max(...paths.map((path) => log.requests(`/assets${path}`).length)), 1);
   });
 });

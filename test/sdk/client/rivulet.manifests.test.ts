@@ -181,10 +181,10 @@ test("of a split manifest a page loads only the parts that it needs, and shares 
   assert.deepEqual([loaded(), origin.log.copies(`/${pathOf(3)}`)], [[3, 3], 1]);
 });
 
-test("no part is loaded for another host, or for what the owner excludes", async (t) => {
-  const { visit, loaded } = await splitSite(t, 2);
+test("no part is loaded for another host, for what the owner excludes, or for the manifest's own files", async (t) => {
+  const { visit, urls, loaded } = await splitSite(t, 2);
   const { rivulet } = visit({ options: { exclude: ["/api/"] } });
-  for (const url of ["/api/user", "https://other.example/000/clip.bin"])
+  for (const url of ["/api/user", "https://other.example/000/clip.bin", "/rivulet.json", ...urls])
     assert.equal(await rivulet.lookUp(url), undefined);
   assert.deepEqual(loaded(), []);
 });

@@ -4,7 +4,7 @@ import { type ContentId, parseContentId } from "../../base/ids.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { LiveStream } from "../../content/live-stream.ts";
 import type { Manifest, Resource } from "../../content/manifest.ts";
-import { type ManifestPart, partFor } from "../../content/manifest-parts.ts";
+import { type ManifestPart, PARTS_FOLDER, partFor } from "../../content/manifest-parts.ts";
 import { merkleRoot } from "../../content/merkle.ts";
 import { unsigned } from "../../content/signed-urls.ts";
 import type { Hasher } from "../../engine/ports.ts";
@@ -118,11 +118,16 @@ export class ManifestIndex {
 
   /** The part of a split manifest that can list a URL; undefined for a URL that the owner leaves to the browser. */
   partFor(url: string): ManifestPart | undefined {
-    if (this.parts.length === 0) return undefined;
+    if (this.parts.length === 0 || this.#isOwnFile(withoutQuery(url))) return undefined;
     const [key, folder] = [withoutQuery(this.canonical(url)), this.canonical(this.folder)];
     return key.startsWith(folder) && this.#serves(key)
       ? partFor(this.parts, key.slice(folder.length))
       : undefined;
+  }
+
+  /** The page's `fetch` is watched, so the request for a part would otherwise load a part. */
+  #isOwnFile(url: string): boolean {
+    return url === withoutQuery(this.url) || url.startsWith(`${folderOf(this.url)}${PARTS_FOLDER}/`);
   }
 
   /** A resource's name in stats and events: its path, or its URL if that is not below the page's first manifest. */
