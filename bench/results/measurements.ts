@@ -45,7 +45,7 @@ export const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   tv: bench("internet weak --only tv,plainTv --seconds 150 --runs 1"),
   weak: bench("internet weak --only weak,plainWeak --up 100 --down 100 --runs 2"),
   sites: bench("sites --scenario default"),
-  abr: bench("abr --runs 1"),
+  abr: bench("abr --runs 3"),
   capacity: bench("capacity"),
   largeFile: bench("large-file"),
   largeSite: bench("large-site"),
