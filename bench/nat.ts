@@ -1,5 +1,5 @@
 // NAT detection, pairing and TURN allocations, in browsers behind real NAT routers (Linux, as root).
-import { isDeepStrictEqual, parseArgs } from "node:util";
+import { parseArgs } from "node:util";
 import { Coturn } from "../test/support/coturn.ts";
 import { oneOf, readArguments } from "./support/arguments.ts";
 import { Network, PRIVATE_FILES, SERVER_ADDRESS } from "./support/internet/network.ts";
@@ -7,7 +7,7 @@ import { PROFILES } from "./support/internet/profiles.ts";
 import { unmetRequirement } from "./support/internet/requirements.ts";
 import { enterNamespaces } from "./support/namespaces.ts";
 import { BROWSERS } from "./support/nat/browser.ts";
-import { CASES } from "./support/nat/cases.ts";
+import { CASES, unexpectedFields } from "./support/nat/cases.ts";
 import { natRound, type Outcome } from "./support/nat/round.ts";
 import { ReportingSite } from "./support/nat/site.ts";
 
@@ -37,8 +37,7 @@ let unexpected = 0;
 for (const [name, given] of cases) {
   const result = await natRound(name, given, { network, site, coturn, browser });
   results[name] = result;
-  const fields = ["kinds", "outcome", "allocations"] as const;
-  const wrong = fields.filter((field) => !isDeepStrictEqual(result[field], given[field]));
+  const wrong = unexpectedFields(result, given);
   unexpected += wrong.length;
   console.log(name, JSON.stringify(result), ...wrong.map((field) => `EXPECTED ${field}: ${given[field]}`));
 }

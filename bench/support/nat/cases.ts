@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Router } from "./routers.ts";
 
 /** Two homes and a server, with what must come of them. */
@@ -12,6 +13,18 @@ export interface Case {
   readonly outcome: "connected" | "failed" | "not dialled";
   /** TURN allocations of both sides: for the first page, and for the next. */
   readonly allocations?: readonly [number, number];
+}
+
+const FIELDS = ["kinds", "outcome", "allocations"] as const;
+type Field = (typeof FIELDS)[number];
+
+export function unexpectedFields(result: Pick<Case, Field>, given: Case): Field[] {
+  const [first = 0, next] = given.allocations ?? [];
+  // If its probe ends before the first offer, a waiting visitor behind a cone allocates nothing.
+  const hasSpared = given.kinds[0] === "cone" && isDeepStrictEqual(result.allocations, [first - 1, next]);
+  return FIELDS.filter(
+    (field) => !isDeepStrictEqual(result[field], given[field]) && !(field === "allocations" && hasSpared),
+  );
 }
 
 const UNKNOWN = ["unknown", "unknown"] as const;
