@@ -18,7 +18,7 @@ const AUDIENCES = [
     rounds: ["plainTraces", "p2pmlTraces", "traces"],
   },
   {
-    label: ["Live, from an", "overloaded origin"],
+    label: ["Live, origin", "overloaded"],
     name: "fullOrigin",
     rounds: ["plainFullOrigin", "p2pmlFullOrigin", "fullOrigin"],
   },

@@ -57,7 +57,7 @@ export function placeholderText(results: Results, placeholder: string): string {
   if (fact) return fact(resultOf(results, expression));
   const format = FORMATS[last];
   if (!format) throw new Error(`{{${placeholder}}} ends in none of ${Object.keys(FORMATS).join(" ")}.`);
-  const [left = "", operator, right = ""] = expression.split(/ (-|\/|range$) ?/);
+  const [left = "", operator, right = ""] = expression.split(/ (-|\/|range)(?: |$)/);
   const of = (reference: string): number => figure(results, reference);
   if (operator === "range") return range(format(of(`${left}:min`)), format(of(`${left}:max`)));
   if (operator === "-") return format(of(left) - of(right));
