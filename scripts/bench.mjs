@@ -60,7 +60,7 @@ function help() {
 }
 
 function run() {
-  const options = ["--conditions=rivulet-source", "--import", "tsx"];
+  const options = ["--conditions=rivulet-source"];
   const program = join(folder, `${name}.ts`);
   const { status } = spawnSync(process.execPath, [...options, program, ...args], {
     cwd: root,

@@ -34,14 +34,13 @@ async function simulate() {
   return status ?? 1;
 }
 
-/** Bundles to plain JavaScript: tsx wraps each function to keep its name, which would take 50 % longer. */
+/** The ablation needs a bundle to put its switches into the source. */
 async function bundle() {
   const { build } = await import("esbuild");
   const folder = ["ablation", "goals"].find((command) => command === process.argv[2]) ?? "tool";
   const plugins = [packagesOutside];
   if (folder === "ablation" || process.argv.some((word) => word.startsWith("--without"))) {
-    const { tsImport } = await import("tsx/esm/api");
-    plugins.push((await tsImport("../test/simulator/ablation/instrument.ts", import.meta.url)).ruleSwitches);
+    plugins.push((await import("../test/simulator/ablation/instrument.ts")).ruleSwitches);
   }
   // Threads load the bundle when they start, so another command must not replace it.
   const outfile = join(root, `node_modules/.cache/rivulet/sim-${folder}.mjs`);
@@ -52,7 +51,7 @@ async function bundle() {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     conditions: ["rivulet-source"],
     plugins,
     sourcemap: "inline",

@@ -16,8 +16,7 @@ try {
 
 async function start(args) {
   ensureInstalled();
-  const { tsImport } = await import("tsx/esm/api");
-  const { readOptions, USAGE } = await tsImport("../demo/server/options.ts", import.meta.url);
+  const { readOptions, USAGE } = await import("../demo/server/options.ts");
   const options = readOptions(args);
   if (options.help) {
     process.stdout.write(USAGE);
@@ -25,7 +24,7 @@ async function start(args) {
   }
   // npm runs this in the clone's root, and leaves the user's folder in INIT_CWD.
   process.env.INIT_CWD ??= process.cwd();
-  const { findSource } = await tsImport("../demo/server/video/source.ts", import.meta.url);
+  const { findSource } = await import("../demo/server/video/source.ts");
   const video = options.video && (await findSource(options.video, process.env.INIT_CWD));
   ensureBuilt();
   if (options.viewers > 0) ensureProgram("chromium");
@@ -48,7 +47,7 @@ function offerFfmpeg(onMissing) {
 
 /** Resolves with the server's exit code. */
 function runServer(args) {
-  const command = ["--conditions=rivulet-source", "--import", "tsx", "demo/server/main.ts", ...args];
+  const command = ["--conditions=rivulet-source", "demo/server/main.ts", ...args];
   const child = spawn(process.execPath, command, { cwd: root, stdio: "inherit" });
   // A terminal sends Ctrl-C to both processes: this one waits for the other to close what it opened.
   process.on("SIGINT", () => {});

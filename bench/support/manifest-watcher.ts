@@ -14,7 +14,7 @@ export interface ManifestWatcher {
 /** Runs `rivulet manifest --watch` beside a packager's folder; resolves when the manifest is there. */
 export async function startManifestWatcher(folder: string): Promise<ManifestWatcher> {
   const program = join(ROOT, "packages/sdk/src/cli/main.ts");
-  const args = ["--conditions=rivulet-source", "--import", "tsx", program, "manifest", "--watch", folder];
+  const args = ["--conditions=rivulet-source", program, "manifest", "--watch", folder];
   const child = spawn(process.execPath, args, { cwd: ROOT, stdio: ["ignore", "ignore", "pipe"] });
   const kill = () => child.kill();
   // Also when the bench is interrupted.

@@ -9,7 +9,7 @@ chord="(0.30*sin(2*PI*98*t)+0.24*sin(2*PI*147*t)+0.12*sin(2*PI*196*t)+0.08*sin(2
 breath="(0.5-0.5*cos(2*PI*t/10))*0.4"
 rm -rf "$out"
 mkdir -p "$out"
-node --import tsx demo/media/channel-frames.ts | ffmpeg -hide_banner -loglevel warning -y \
+node demo/media/channel-frames.ts | ffmpeg -hide_banner -loglevel warning -y \
   -f rawvideo -pixel_format rgb24 -video_size 480x270 -framerate 24 -i - \
   -f lavfi -i "aevalsrc=$chord*$breath:s=44100:d=20" \
   -vf format=yuv420p -c:v libx264 -preset veryslow -profile:v main -b:v 290k -maxrate 380k -bufsize 580k \

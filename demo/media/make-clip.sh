@@ -13,7 +13,7 @@ label() {
 }
 rm -rf "$out"
 for rendition in 240p 360p 540p; do mkdir -p "$out/$rendition"; done
-node --import tsx demo/media/clip-frames.ts | ffmpeg -hide_banner -loglevel warning -y \
+node demo/media/clip-frames.ts | ffmpeg -hide_banner -loglevel warning -y \
   -f rawvideo -pixel_format rgb24 -video_size 960x540 -framerate 24 -i - \
   -f lavfi -i "aevalsrc=$chord*$breath:s=44100:d=36" \
   -filter_complex "[0:v]format=yuv420p,split=3[a][b][c];

@@ -1,5 +1,5 @@
 // Writes the home page's pictures of three pages, and the README's of the video page. After `npm run build`:
-// node --conditions=rivulet-source --import tsx demo/media/take-screenshots.ts
+// node --conditions=rivulet-source demo/media/take-screenshots.ts
 import { mkdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";

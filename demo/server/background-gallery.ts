@@ -18,14 +18,10 @@ export interface BackgroundGallery {
 export function drawInBackground(dir: string, tell: (sentence: string) => void): BackgroundGallery {
   tell("Generating the gallery's images in the background (first start only). The video does not need them.");
   const draft = draftOf(dir);
-  const child = spawn(
-    process.execPath,
-    ["--conditions=rivulet-source", "--import", "tsx", PROGRAM, dir, draft],
-    {
-      cwd: root,
-      stdio: ["ignore", "ignore", "inherit"],
-    },
-  );
+  const child = spawn(process.execPath, ["--conditions=rivulet-source", PROGRAM, dir, draft], {
+    cwd: root,
+    stdio: ["ignore", "ignore", "inherit"],
+  });
   const done = once(child, "close").then(async ([code]) => {
     await rm(draft, { recursive: true, force: true });
     if (code) tell("The gallery's images could not be generated. The next start tries again.");

@@ -37,16 +37,11 @@ export async function runViewers({ site, options, terminal, interrupted }: Viewe
   });
   const chromium = await launchChromium({ args: VIEWER_ARGS, headless: true });
   const display = terminal.isTty ? liveTable(terminal, facts) : plainLines(terminal, viewers, facts);
-  // Not AbortSignal.any with AbortSignal.timeout: Node 20 may collect that pair as garbage before it fires.
-  const over = new AbortController();
-  const stop = (): void => over.abort();
-  const timer = setTimeout(stop, TIMEOUT_MS);
-  if (interrupted.aborted) stop();
-  else interrupted.addEventListener("abort", stop);
+  const over = AbortSignal.any([interrupted, AbortSignal.timeout(TIMEOUT_MS)]);
   const url = new URL(`/${options.page}.html`, site.url);
   try {
     const open = (viewer: Viewer): Promise<void> =>
-      viewer.run(chromium.browser, otherViewerUrl(url, String(viewer.number)), over.signal);
+      viewer.run(chromium.browser, otherViewerUrl(url, String(viewer.number)), over);
     const [first, ...others] = viewers;
     if (options.together) await Promise.all(viewers.map(open));
     else {
@@ -55,8 +50,6 @@ export async function runViewers({ site, options, terminal, interrupted }: Viewe
     }
     await Promise.all(viewers.map((viewer) => viewer.lookAgain()));
   } finally {
-    clearTimeout(timer);
-    interrupted.removeEventListener("abort", stop);
     display.stop();
     await chromium.close();
   }

@@ -176,7 +176,7 @@ async function buildForNode(entries, outDir) {
     absWorkingDir: root,
     bundle: true,
     platform: "node",
-    target: "node20",
+    target: "node26",
     conditions: ["rivulet-source"],
     packages: "external",
     alias: {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { root } from "../root.mjs";
 import { download, SetupError } from "./download.mjs";
 
+const MIN_NODE = 26;
 const NPM_FLAGS = [
   // Ours builds, and P2P Media Loader's refuses every package manager but its own. Native parts come as packages.
   "--ignore-scripts",
@@ -18,6 +19,8 @@ const NPM_FLAGS = [
 
 /** Installs the packages of package-lock.json unless they are there already. */
 export function ensureInstalled() {
+  if (Number.parseInt(process.versions.node, 10) < MIN_NODE)
+    throw new SetupError(`Rivulet needs Node.js ${MIN_NODE} or later, and this is ${process.version}.`);
   if (isInstalled()) return;
   console.error("Installing packages (npm) …");
   // `npm ci` deletes node_modules first, which would break a running server.

@@ -57,7 +57,7 @@ export async function compileTests(files, outdir) {
     splitting: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     conditions: ["rivulet-source"],
     sourcemap: "linked",
     metafile: true,

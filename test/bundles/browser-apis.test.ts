@@ -12,7 +12,6 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^Abort(Controller\.abort\(reason\)|Signal\.reason) in platform\/abort/, "its functions fill the gap"],
   [/^reportError in platform\/console/, "falls back to the console"],
   [/^\w+\.focus\(preventScroll\) in /, "without it the page scrolls to the element"],
-  [/^History\.\w+\(unused\) in /, "no browser uses that argument"],
   [/^Worker\.Worker\(type\) in /, "the main thread takes over from a worker that does not start"],
   [/^(Dec|C)ompressionStream(\.\w+)? in platform\/gzip/, "only after `hasGzip`, or in a caught promise"],
   [
@@ -80,7 +79,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^(Navigator\.userActivation|UserActivation\.hasBeenActive) in client\/quality\//, "read with ?."],
   [/^\?\.(activationStart|prerendering) in client\/quality\//, "undefined: the page is not prerendered"],
   [/^Uint8Array\.(from|to)Hex in node_modules\/@noble/, "only in a feature test"],
-  [/^\?\.beta in node_modules\/@noble\/curves/, "a parameter of a curve, not of a device's orientation"],
+  [/^(scheduler|Scheduler\.yield) in node_modules\/@noble/, "falls back to a timer"],
   [/^\?\.truncate in node_modules\/multiformats/, "an option of its hashers, not the browser's method"],
   [/^PerformanceResourceTiming\.transferSize in client\/bandwidth\//, "without it there is no estimate"],
   [/\.responseStatus in page\/advice\//, "without it, only the browser names a CORS error"],

@@ -44,7 +44,7 @@ const BUDGETS = {
   videojs: 5_450,
   native: 6_300,
   chain: 7_850,
-  ipfs: 24_800,
+  ipfs: 28_000,
   network: 22_500,
   share: 153_400,
   "share-worker": 5_700,

@@ -116,7 +116,7 @@ export function transportContract(
     assert.ok(full > 0);
     assert.ok(answers.slice(full).every((answer) => !answer));
     // It stays full while the queue is between the two marks.
-    for (let isFree = false; !isFree; ) {
+    for (let isFree = false; !isFree;) {
       await setTimeout(1);
       const [answer] = await pair.dialer.send({ first: answers.length, count: 1, bytes: 16 });
       answers.push(answer === true);

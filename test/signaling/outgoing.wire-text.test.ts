@@ -16,8 +16,8 @@ import {
   peerIdNo,
 } from "../support/signaling/tracker-texts.ts";
 
-test("any text goes on the wire as its UTF-8, one byte a character", () => {
-  fc.assert(
+test("any text goes on the wire as its UTF-8, one byte a character", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: anyCharacter }), (text) => {
       assert.deepEqual(Buffer.from(wireText(text), "latin1"), Buffer.from(text, "utf8"));
     }),

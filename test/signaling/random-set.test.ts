@@ -11,12 +11,12 @@ interface Item {
 
 const itemOf = (name: number): Item => ({ name, position: -1 });
 
-test("whatever is added, removed and drawn, each item is in the set once and knows where", () => {
+test("whatever is added, removed and drawn, each item is in the set once and knows where", async () => {
   const steps = fc.array(
     fc.oneof(fc.record({ remove: fc.nat(30) }), fc.record({ draw: fc.nat(5) }), fc.constant("add")),
     { minLength: 20, maxLength: 60 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer(), (all, seed) => {
       const random = seededRandom(seed);
       const [set, model] = [new RandomSet<Item>(), new Set<Item>()];
@@ -54,9 +54,9 @@ test("a series of draws names each item once, and every order is as likely as an
   for (const [order, count] of orders) assert.ok(Math.abs(count - 500) < 110, `${order}: ${count}`);
 });
 
-test("whatever is added and deleted, twice or never there, the set holds exactly its members", () => {
+test("whatever is added and deleted, twice or never there, the set holds exactly its members", async () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(8)), { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const [set, model] = [new RandomSet<Item>(), new Set<Item>()];
       const items = Array.from({ length: 9 }, (_, name) => itemOf(name));

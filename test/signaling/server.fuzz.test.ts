@@ -115,7 +115,7 @@ test(`a server under ${2 * MESSAGES} hostile messages stays alive, responds with
   const slow = await slowReader(server);
   const share = Math.ceil(MESSAGES / SOCKETS);
   const assault = async (texts: ReturnType<typeof hostileText>, attackers: readonly Attacker[]) => {
-    const messages = hostileMessages(texts, size);
+    const messages = await hostileMessages(texts, size);
     await Promise.all(attackers.map((it, n) => it.attack(messages.slice(n * share, (n + 1) * share))));
     const sent = attackers.reduce((sum, attacker) => sum + attacker.sent, 0);
     assert.ok(sent >= 0.96 * MESSAGES, `only ${sent} messages were sent`);

@@ -1,5 +1,5 @@
 // biome-ignore lint/style/noRestrictedImports: the one import, which gives every property its seed.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SEED } from "./seeds.ts";
 
 fc.configureGlobal({ seed: SEED });

@@ -74,7 +74,7 @@ async function onDisk(directory: string, path: string): Promise<OpenFile | undef
 }
 
 async function* readBlocks(handle: FileHandle, start: number, end: number, blockBytes: number) {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const block = Buffer.allocUnsafe(Math.min(blockBytes, end - at));
     const { bytesRead } = await handle.read(block, 0, block.byteLength, at);
     if (bytesRead === 0) return;

@@ -140,7 +140,7 @@ function encoded([type, value]: Attribute): Buffer {
 
 function decoded(body: Buffer): ReadonlyMap<number, Buffer> {
   const attributes = new Map<number, Buffer>();
-  for (let at = 0; at + 4 <= body.length; ) {
+  for (let at = 0; at + 4 <= body.length;) {
     const length = body.readUInt16BE(at + 2);
     attributes.set(body.readUInt16BE(at), body.subarray(at + 4, at + 4 + length));
     at += 4 + Math.ceil(length / 4) * 4;

@@ -15,7 +15,7 @@ export interface LoadProcess {
 
 /** Starts a load generator on the load's core. */
 export function startLoad(): LoadProcess {
-  const options = ["--conditions=rivulet-source", "--import", "tsx", "--max-semi-space-size=64"];
+  const options = ["--conditions=rivulet-source", "--max-semi-space-size=64"];
   const child = startPinned(LOAD_CORE, process.execPath, [...options, PROGRAM], ROOT);
   return {
     run: async <Type extends Command["type"]>(command: Extract<Command, { readonly type: Type }>) => {

@@ -53,7 +53,7 @@ export async function loop(
 /** Waits until nothing more comes in. */
 export async function quiet(tally: Tally): Promise<void> {
   const deadline = performance.now() + QUIET_LIMIT_MS;
-  for (let last = -1; last !== tally.replies + tally.relayed && performance.now() < deadline; ) {
+  for (let last = -1; last !== tally.replies + tally.relayed && performance.now() < deadline;) {
     last = tally.replies + tally.relayed;
     await pause(QUIET_MS);
   }

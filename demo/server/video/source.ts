@@ -11,8 +11,7 @@ export interface Stream {
 
 /** What `--video` names. Paths are absolute. */
 export type VideoSource =
-  | { readonly kind: "file"; readonly path: string }
-  | ({ readonly kind: "stream" } & Stream);
+  { readonly kind: "file"; readonly path: string } | ({ readonly kind: "stream" } & Stream);
 
 const PLAYLIST = /\.(m3u8|mpd)$/i;
 

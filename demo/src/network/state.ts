@@ -5,8 +5,7 @@ export const SWITCH_PATH = "/switch";
 export const FIRST_IMAGES = ["alpine-dawn.png", "aurora.png", "canyon.png"];
 
 export type SuperPeerState =
-  | { readonly kind: "running"; readonly address: string }
-  | { readonly kind: "missing"; readonly why: string };
+  { readonly kind: "running"; readonly address: string } | { readonly kind: "missing"; readonly why: string };
 
 export interface NetworkState {
   readonly signalUrl: string;

@@ -6,7 +6,7 @@
 #   docker run -p 127.0.0.1:8787:8787 -p 0.0.0.0:3478:3478/udp -e RIVULET_SIGNAL_STUN_PORT=3478 rivulet-signal
 # That is IPv4 only: on Docker's default bridge, STUN would tell IPv6 visitors the gateway's address. --network host serves both.
 # The manifest service keeps its hashes below /home/node. With -v rivulet-hashes:/home/node they outlive the container.
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /src
 COPY . .
 # A clone has to build the package first, and has a lock file for the versions of its dependencies.
@@ -16,7 +16,7 @@ RUN if [ -d packages ]; \
 WORKDIR /package
 RUN npm install --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
 
-FROM node:24-slim
+FROM node:26-slim
 ENV NODE_ENV=production
 # 127.0.0.1 is not reachable from outside the container.
 ENV RIVULET_SIGNAL_HOST=0.0.0.0

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { RECIPE_PORTS } from "#demo/server/video/recipe.ts";
@@ -42,9 +41,6 @@ async function npmStart(
   gallery?: string,
 ) {
   const temp = plant(t);
-  // Without its cache, tsx compiles the server again.
-  for (const name of readdirSync(tmpdir()))
-    if (name.startsWith("tsx-")) symlinkSync(join(tmpdir(), name), join(temp, name));
   const args = ["--silent", "--prefix", root, "start", "--", "--port", "0", "--video", video];
   const child = spawn("npm", args, {
     cwd,

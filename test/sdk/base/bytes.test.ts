@@ -5,8 +5,8 @@ import { fc } from "#test/support/fast-check.ts";
 
 const bytes = fc.uint8Array({ maxLength: 200 });
 
-test("hex is what Node's Buffer writes, and reads back", () => {
-  fc.assert(
+test("hex is what Node's Buffer writes, and reads back", async () => {
+  await fc.assert(
     fc.property(bytes, (value) => {
       assert.equal(toHex(value), Buffer.from(value).toString("hex"));
       assert.deepEqual(fromHex(toHex(value)), value);
@@ -14,8 +14,8 @@ test("hex is what Node's Buffer writes, and reads back", () => {
   );
 });
 
-test("base64url is what Node's Buffer writes, and reads back", () => {
-  fc.assert(
+test("base64url is what Node's Buffer writes, and reads back", async () => {
+  await fc.assert(
     fc.property(bytes, (value) => {
       assert.equal(toBase64Url(value), Buffer.from(value).toString("base64url"));
       assert.deepEqual(fromBase64Url(toBase64Url(value)), value);
@@ -29,10 +29,10 @@ test("base64url with padding, another alphabet, an impossible length or stray bi
   }
 });
 
-test("a base64url text is accepted only if it is the canonical one for its bytes", () => {
+test("a base64url text is accepted only if it is the canonical one for its bytes", async () => {
   const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   const text = fc.string({ unit: fc.constantFrom(...alphabet), maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, (value) => {
       const read = fromBase64Url(value);
       return read === undefined || toBase64Url(read) === value;

@@ -69,7 +69,7 @@ fullTest("the device's locale changes nothing", () => {
   const script = `import { fold } from ${JSON.stringify(source)};
     console.log(new Intl.Collator().resolvedOptions().locale, ${JSON.stringify(words)}.map(fold).join())`;
   for (const locale of ["da", "tr"]) {
-    const printed = execFileSync(process.execPath, ["--import", "tsx", "--input-type=module", "-e", script], {
+    const printed = execFileSync(process.execPath, ["--input-type=module", "-e", script], {
       env: { ...process.env, LC_ALL: locale },
       encoding: "utf8",
     });

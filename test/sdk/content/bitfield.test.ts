@@ -22,14 +22,14 @@ test("adding and deleting return whether they changed anything", () => {
   assert.equal(field.count, 0);
 });
 
-test("a field behaves as a set of numbers, and its bytes read back", () => {
+test("a field behaves as a set of numbers, and its bytes read back", async () => {
   const scene = fc.integer({ min: 0, max: 70 }).chain((length) =>
     fc.record({
       length: fc.constant(length),
       steps: fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 0, max: Math.max(0, length - 1) }))),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(scene, ({ length, steps }) => {
       const field = new Bitfield(length);
       const model = new Set<number>();
@@ -77,13 +77,13 @@ test("toBytes returns a copy", () => {
 const slide = fc.record({ slide: fc.tuple(fc.nat(120), fc.nat(200)) });
 const change = fc.record({ add: fc.boolean(), piece: fc.nat(220) });
 
-test("a sliding field behaves as a set of numbers from its first to its end, and its bytes read back from there", () => {
+test("a sliding field behaves as a set of numbers from its first to its end, and its bytes read back from there", async () => {
   const scene = fc.record({
     first: fc.constantFrom<number>(0, 8, 40),
     length: fc.nat(30),
     steps: fc.array(fc.oneof(slide, change), { maxLength: 20 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(scene, ({ first, length, steps }) => {
       const field = new Bitfield(length, { first });
       let model = new Set<number>();
@@ -132,8 +132,8 @@ test("a field slides in whole bytes, and never back", () => {
   assert.deepEqual([field.first, field.end, field.has(48)], [24, 49, false]);
 });
 
-test("the tail of a field is a copy of its last pieces, in whole bytes", () => {
-  fc.assert(
+test("the tail of a field is a copy of its last pieces, in whole bytes", async () => {
+  await fc.assert(
     fc.property(fc.nat(10), fc.nat(60), fc.nat(60), (first, length, most) => {
       const field = new Bitfield(length, { first: 8 * first });
       for (let piece = field.first; piece < field.end; piece += 3) field.add(piece);

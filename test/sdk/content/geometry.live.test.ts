@@ -97,8 +97,8 @@ const step = fc.oneof(
   fc.record({ forget: fc.nat(40) }),
 );
 
-test("indices and piece numbers stay the same while resources are added and forgotten", () => {
-  fc.assert(
+test("indices and piece numbers stay the same while resources are added and forgotten", async () => {
+  await fc.assert(
     fc.property(fc.nat(20), fc.array(step, { maxLength: 15 }), (start, steps) => {
       const geometry = new Geometry(manifestOf());
       const all: { readonly firstPiece: number; readonly pieces: number }[] = [];

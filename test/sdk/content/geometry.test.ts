@@ -28,8 +28,8 @@ const size = fc.oneof(
   fc.integer({ min: 0, max: 5 * MIN_PIECE_BYTES }),
 );
 
-test("the pieces cover every resource exactly once, whichever are empty", () => {
-  fc.assert(
+test("the pieces cover every resource exactly once, whichever are empty", async () => {
+  await fc.assert(
     fc.property(fc.array(size, { maxLength: 8 }), (sizes) => {
       const geometry = new Geometry(manifestOf(sizes));
       let next = 0;
@@ -51,7 +51,7 @@ test("the pieces cover every resource exactly once, whichever are empty", () => 
   );
 });
 
-test("the pieces of a range are those that share a byte with it", () => {
+test("the pieces of a range are those that share a byte with it", async () => {
   const scene = fc.array(size, { minLength: 1, maxLength: 5 }).chain((sizes) =>
     fc.record({
       sizes: fc.constant(sizes),
@@ -59,7 +59,7 @@ test("the pieces of a range are those that share a byte with it", () => {
       range: fc.tuple(fc.nat(6 * MIN_PIECE_BYTES), fc.nat(6 * MIN_PIECE_BYTES)),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(scene, ({ sizes, resource, range: [start, end] }) => {
       const geometry = new Geometry(manifestOf(sizes));
       const { first, count } = geometry.piecesIn(resource, start, end);

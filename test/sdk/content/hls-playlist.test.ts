@@ -187,11 +187,11 @@ test("a media sequence number can have 64 bits, and still advances", () => {
   assert.equal(next("18446744073709551614"), 744073709551615);
 });
 
-test("no text makes the reader throw", () => {
+test("no text makes the reader throw", async () => {
   const line = fc.constantFrom(
     ...["#EXTM3U", "#EXTINF:", "#EXTINF", "#EXT-X-MAP:URI=", '#EXT-X-KEY:URI="', "a.ts", "#", ":", "", "\r"],
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(line, fc.string())), (lines) => {
       const names = readHlsPlaylist(["#EXTM3U", ...lines].join("\n"));
       return Object.values(names ?? {}).every((said) => !Array.isArray(said) || !said.includes(""));

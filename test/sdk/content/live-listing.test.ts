@@ -56,8 +56,8 @@ const manifest: fc.Arbitrary<Manifest> = fc
     return { base: undefined, live, resources };
   });
 
-test("a live manifest that is formatted parses back to the same one, and formats to the same bytes", () => {
-  fc.assert(
+test("a live manifest that is formatted parses back to the same one, and formats to the same bytes", async () => {
+  await fc.assert(
     fc.property(manifest, (value) => {
       const written = formatManifest(value);
       const read = parseManifest(written);

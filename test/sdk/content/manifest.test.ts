@@ -61,8 +61,8 @@ const manifest: fc.Arbitrary<Manifest> = fc.record(
   { noNullPrototype: true },
 );
 
-test("a formatted manifest parses back to the same one, and formats to the same bytes", () => {
-  fc.assert(
+test("a formatted manifest parses back to the same one, and formats to the same bytes", async () => {
+  await fc.assert(
     fc.property(manifest, (value) => {
       const written = formatManifest(value);
       const read = parseManifest(written);
@@ -141,7 +141,7 @@ test("a path that leaves the base, or is not written as in a URL, is refused", (
   for (const path of ESCAPES) refuses(text({ path }), /path must be percent-encoded, stay below the base/);
 });
 
-test("every accepted path resolves to a URL below the base", () => {
+test("every accepted path resolves to a URL below the base", async () => {
   const piece = fc.constantFrom(
     "..",
     ".",
@@ -161,7 +161,7 @@ test("every accepted path resolves to a URL below the base", () => {
   const odd = fc.constantFrom(" ", "\t", "\n", "\0", "é", "\ufeff");
   const path = fc.array(fc.oneof({ weight: 9, arbitrary: piece }, odd), { minLength: 1, maxLength: 8 });
   let accepted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(path, (parts) => {
       const wanted = parts.join("");
       try {

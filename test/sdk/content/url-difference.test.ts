@@ -57,9 +57,9 @@ test("renditions, numbers, hosts and several parts are no viewer's id", () => {
   assert.equal(flagsOf("/aaaaaaaa/7.ts", "/bbbbbbbb/8.ts"), undefined);
 });
 
-test("a client's URL puts nothing into the flags that a shell would run", () => {
+test("a client's URL puts nothing into the flags that a shell would run", async () => {
   const text = fc.string({ unit: fc.constantFrom(..."ab1_-.=/?&$`\"';!(\\ \n"), maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, text, (start, a, b) => {
       const flags = flagsOf(`/${start}aaaaaaa${a}/7.ts`, `/${start}bbbbbbb${b}/7.ts`) ?? "";
       assert.match(

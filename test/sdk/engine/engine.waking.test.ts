@@ -95,7 +95,7 @@ test("a lost peer is redialled with exponential backoff", () => {
   stage.wait(9000);
   stage.input({ type: "disconnected", peer: GONE });
   const pauses: number[] = [];
-  for (let since = stage.now; pauses.length < 6; ) {
+  for (let since = stage.now; pauses.length < 6;) {
     const found = { ...answer, candidates: [{ peer: GONE, complete: true }] };
     if (dialled(stage.input(found)).length === 0 && dialled(stage.wait(1000)).length === 0) continue;
     pauses.push((stage.now - since) / 1000);

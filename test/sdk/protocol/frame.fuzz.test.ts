@@ -59,9 +59,9 @@ function checkDecoding(bytes: Uint8Array): boolean {
   return true;
 }
 
-function fuzz(inputs: fc.Arbitrary<Uint8Array>, numRuns: number): number {
+async function fuzz(inputs: fc.Arbitrary<Uint8Array>, numRuns: number): Promise<number> {
   let accepted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, (bytes) => {
       if (checkDecoding(bytes)) accepted++;
     }),
@@ -85,16 +85,16 @@ function join(head: Uint8Array, body: Uint8Array): Uint8Array {
   return bytes;
 }
 
-test(`random bytes are read or refused, ${runs(30_000)} of them (seed ${SEED})`, () => {
-  fuzz(fc.uint8Array({ maxLength: 100 }), runs(30_000));
+test(`random bytes are read or refused, ${runs(30_000)} of them (seed ${SEED})`, async () => {
+  await fuzz(fc.uint8Array({ maxLength: 100 }), runs(30_000));
 });
 
-test(`a valid header with a random body is read or refused, ${runs(50_000)} of them (seed ${SEED})`, () => {
+test(`a valid header with a random body is read or refused, ${runs(50_000)} of them (seed ${SEED})`, async () => {
   const inputs = fc.tuple(header, fc.uint8Array({ maxLength: 64 })).map(([head, body]) => join(head, body));
-  assert.ok(fuzz(inputs, runs(50_000)) > runs(1000));
+  assert.ok((await fuzz(inputs, runs(50_000))) > runs(1000));
 });
 
-test(`damaged frames are read or refused, ${runs(40_000)} of them (seed ${SEED})`, () => {
+test(`damaged frames are read or refused, ${runs(40_000)} of them (seed ${SEED})`, async () => {
   const edit = fc.record({ at: fc.nat(), value: fc.integer({ min: 0, max: 255 }), cut: fc.nat(20) });
   const inputs = fc
     .record({ original: fc.constantFrom(...vectors), edits: fc.array(edit, { minLength: 1, maxLength: 4 }) })
@@ -107,10 +107,10 @@ test(`damaged frames are read or refused, ${runs(40_000)} of them (seed ${SEED})
       }
       return bytes;
     });
-  assert.ok(fuzz(inputs, runs(40_000)) > runs(1000));
+  assert.ok((await fuzz(inputs, runs(40_000))) > runs(1000));
 });
 
-test(`frames about as long as their limits are read or refused, 2,000 of them (seed ${SEED})`, () => {
+test(`frames about as long as their limits are read or refused, 2,000 of them (seed ${SEED})`, async () => {
   const length = fc.oneof(
     ...[4 * 1024, 8 * 256, OPEN_HEAD + 65_536, 8 + 65_536, MAX_FRAME_BYTES - 8].map((limit) =>
       fc.integer({ min: limit - 9, max: limit + 9 }),
@@ -136,5 +136,5 @@ test(`frames about as long as their limits are read or refused, 2,000 of them (s
       }
       return join(head, body);
     });
-  assert.ok(fuzz(inputs, 2000) > 50);
+  assert.ok((await fuzz(inputs, 2000)) > 50);
 });

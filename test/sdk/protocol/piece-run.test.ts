@@ -5,8 +5,8 @@ import { fc } from "#test/support/fast-check.ts";
 
 const runs = fc.array(fc.record({ first: fc.nat(40), count: fc.nat(6) }), { maxLength: 10 });
 
-test("merged runs have the same pieces, each once, in ascending order, with gaps between the runs", () => {
-  fc.assert(
+test("merged runs have the same pieces, each once, in ascending order, with gaps between the runs", async () => {
+  await fc.assert(
     fc.property(runs, (given) => {
       const merged = mergedRuns(given);
       for (let piece = 0; piece < 50; piece++) {
@@ -28,8 +28,8 @@ test("a run has its first piece, and not the one after its last", () => {
   );
 });
 
-test("a search in merged runs finds the same pieces as looking at each run", () => {
-  fc.assert(
+test("a search in merged runs finds the same pieces as looking at each run", async () => {
+  await fc.assert(
     fc.property(runs, (given) => {
       const merged = mergedRuns(given);
       for (let piece = 0; piece < 50; piece++)

@@ -9,7 +9,7 @@ async function waitedMs(t: TestContext, company: boolean, connectedAt: number): 
   const stats = { peers: connectedAt === 0 ? [{}] : [] };
   let isSettled = false;
   void peersConnected({ company, stats } as never).then(() => (isSettled = true));
-  for (let ms = 0; ; ) {
+  for (let ms = 0; ;) {
     await new Promise(setImmediate);
     if (isSettled) return ms;
     ms += 50;

@@ -119,8 +119,8 @@ const address = () => fc.oneof(fc.ipV4(), fc.ipV6());
 const entry = () =>
   fc.oneof(address(), fc.string({ maxLength: 12 }), fc.constantFrom("unknown", "", "10.0.0.1:80"));
 
-test("whatever the header holds, the result is the peer's address or one of the header's, and nothing is thrown", () => {
-  fc.assert(
+test("whatever the header holds, the result is the peer's address or one of the header's, and nothing is thrown", async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom("private", "loopback", "3", "::/0"),
       address(),
@@ -140,9 +140,9 @@ test("whatever the header holds, the result is the peer's address or one of the 
   );
 });
 
-test("what a client writes into the header itself never changes where it is seen to come from", () => {
+test("what a client writes into the header itself never changes where it is seen to come from", async () => {
   const outside = fc.ipV4().filter((text) => !/^(10|192|172)\./.test(text));
-  fc.assert(
+  await fc.assert(
     fc.property(outside, fc.string(), fc.array(entry()), (client, noise, claims) => {
       const claimed = [noise, ...claims].join(",");
       assert.equal(clientOf(["private"], "10.0.0.1", `${claimed}, ${client}, 10.0.0.2`), client);

@@ -121,13 +121,13 @@ test("an address and a token holder have the numbers of their options", () => {
   assert.deepEqual([token.message("a", 0), token.message("a", 0)], [true, false]);
 });
 
-test("whatever comes and goes, no key has more connections than its limit, nor more entries than its bucket", () => {
+test("whatever comes and goes, no key has more connections than its limit, nor more entries than its bucket", async () => {
   const step = fc.record({
     key: fc.constantFrom("a", "b", "c"),
     type: fc.constantFrom("enter", "exit", "sweep"),
     afterMs: fc.nat(700),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const allowances = fresh();
       const open = new Map<string, number>();

@@ -26,11 +26,7 @@ class NotedSocket implements GuardedSocket {
 }
 
 test("sockets of one address beyond its connections and some are closed, others are not, and none is remembered", () => {
-  const guard = new SocketGuard({
-    maxConnections: 100,
-    maxConnectionsPerAddress: 2,
-    closeIdle: () => {},
-  });
+  const guard = new SocketGuard({ maxConnections: 100, maxConnectionsPerAddress: 2 });
   const admitted = (address: string) => {
     const socket = new NotedSocket(address);
     guard.admit(socket);
@@ -85,7 +81,7 @@ for (const [whose, options] of [
 }
 
 test("an address that is nearly full loses its own idle sockets, and no other's", () => {
-  const guard = new SocketGuard({ maxConnections: 100, maxConnectionsPerAddress: 2, closeIdle: assert.fail });
+  const guard = new SocketGuard({ maxConnections: 100, maxConnectionsPerAddress: 2 });
   const [idle, busy, foreign] = ["192.0.2.1", "192.0.2.1", "192.0.2.2"].map(
     (address) => new NotedSocket(address),
   );
@@ -99,6 +95,16 @@ test("an address that is nearly full loses its own idle sockets, and no other's"
     [idle, busy, foreign].map((socket) => socket?.isDestroyed),
     [true, false, false],
   );
+});
+
+test("a server that is nearly full closes idle sockets, and none that waits for its first request", () => {
+  const guard = new SocketGuard({ maxConnections: 1, maxConnectionsPerAddress: undefined });
+  const idle = new NotedSocket("192.0.2.1");
+  guard.admit(idle);
+  guard.idle(idle);
+  const fresh = Array.from({ length: 60 }, () => new NotedSocket("192.0.2.2"));
+  for (const socket of fresh) guard.admit(socket);
+  assert.deepEqual([idle.isDestroyed, fresh.some(({ isDestroyed }) => isDestroyed)], [true, false]);
 });
 
 test("with an origin map, an address's viewers have sockets for their requests too", async (t) => {

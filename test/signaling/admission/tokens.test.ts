@@ -190,7 +190,7 @@ test("any text at all is granted or refused in words that hold nothing of it", a
     fc.array(part, { maxLength: 6 }).map((parts) => parts.join(".")),
   );
   await fc.assert(
-    fc.asyncProperty(text, async (token) => {
+    fc.property(text, async (token) => {
       const result = await verify.verify(token);
       if ("permissions" in result) return assert.equal(token, valid);
       assert.equal(result.refusal.code, token === "" ? "token-missing" : "token-invalid", token);

@@ -90,7 +90,7 @@ test("a list that is too long, and a message that is too long, are not read", ()
   );
 });
 
-test("whatever JSON comes in any field, it is read or it is not, and nothing is thrown", () => {
+test("whatever JSON comes in any field, it is read or it is not, and nothing is thrown", async () => {
   const fields = [
     "epoch",
     "base",
@@ -105,7 +105,7 @@ test("whatever JSON comes in any field, it is read or it is not, and nothing is 
     "home",
     "type",
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...MESSAGES),
       fc.constantFrom(...fields, "__proto__"),

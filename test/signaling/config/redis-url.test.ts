@@ -5,8 +5,8 @@ import { printedConfig } from "#signaling/config/command.ts";
 import { readRedisUrl } from "#signaling/config/redis-url.ts";
 import { fc } from "#test/support/fast-check.ts";
 
-test("any password is tried as it is written, and percent-encoded it is tried first", () => {
-  fc.assert(
+test("any password is tried as it is written, and percent-encoded it is tried first", async () => {
+  await fc.assert(
     fc.property(fc.string({ minLength: 1 }), (password) => {
       const given = readRedisUrl(`redis://ann:${password}@redis.example/0`);
       assert.deepEqual(given?.addresses, [{ host: "redis.example", port: 6379 }]);

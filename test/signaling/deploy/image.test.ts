@@ -41,7 +41,7 @@ test("the image starts the package's own command, as nobody in particular, and a
   assert.deepEqual(instructions("USER"), ["node"]);
   assert.deepEqual(instructions("STOPSIGNAL"), ["SIGTERM"]);
   assert.match(instructions("HEALTHCHECK")[0] ?? "", /CMD \["node", "\/app\/healthcheck\.mjs"\]$/);
-  for (const image of instructions("FROM")) assert.match(image, /^node:24-slim( AS \w+)?$/);
+  for (const image of instructions("FROM")) assert.match(image, /^node:26-slim( AS \w+)?$/);
 });
 
 /** How long a server may take to stop with these variables, ms; the command ends a second later whatever happens. */

@@ -48,9 +48,9 @@ test("a frame's length takes one byte, three or nine, as RFC 6455 has it", () =>
   }
 });
 
-test("messages in parts of text and of bytes are written as if each were one text, lent or copied", () => {
+test("messages in parts of text and of bytes are written as if each were one text, lent or copied", async () => {
   const part = fc.record({ text: fc.string({ unit: anyCharacter, maxLength: 80 }), isBytes: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(part)), (lists) => {
       const frames = new Frames(wireText(""));
       const expected = [frameOf(wireText(""))];

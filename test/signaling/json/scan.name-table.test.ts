@@ -7,7 +7,7 @@ import { escaped } from "../../support/signaling/tracker-texts.ts";
 const NAMES = ["type", "to", "peer_id", "__proto__"] as const;
 const table = new NameTable(NAMES);
 
-test("a name is found exactly when it is one of the table's, however it is written", () => {
+test("a name is found exactly when it is one of the table's, however it is written", async () => {
   const name = fc.oneof(
     fc.constantFrom(...NAMES),
     fc.constantFrom("typ", "typE", "toto", "", "é"),
@@ -19,7 +19,7 @@ test("a name is found exactly when it is one of the table's, however it is writt
     // One character as an escape.
     name.map((text) => `"${escaped(text.slice(0, 1)).slice(1, -1)}${JSON.stringify(text.slice(1)).slice(1)}`),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(written, (json) => {
       const bytes = Buffer.from(`xx${json}xx`);
       const read: unknown = JSON.parse(bytes.toString("utf8", 2, bytes.length - 2));

@@ -47,11 +47,11 @@ function agrees(text: string): boolean {
   return (endOf(sent) === Buffer.byteLength(sent)) === isJson(sent);
 }
 
-test("every JSON text is one value, and its end is found whatever follows", () => {
+test("every JSON text is one value, and its end is found whatever follows", async () => {
   const pretty = fc
     .tuple(fc.jsonValue({ maxDepth: 8, stringUnit: anyCharacter }), fc.constantFrom("", " ", "\t", "\n\r "))
     .map(([value, space]) => JSON.stringify(value, null, space));
-  fc.assert(
+  await fc.assert(
     fc.property(pretty, fc.constantFrom("", ",", "]", "}", " 1", ":", "\n"), (text, rest) => {
       assert.equal(scannerOf(Buffer.from(text + rest)).skip(0, 0), Buffer.byteLength(text));
     }),
@@ -59,7 +59,7 @@ test("every JSON text is one value, and its end is found whatever follows", () =
   );
 });
 
-test("a JSON text in which something was changed is accepted exactly when JSON.parse accepts it", () => {
+test("a JSON text in which something was changed is accepted exactly when JSON.parse accepts it", async () => {
   const scrap = fc.constantFrom(
     ...['"', "\\", "{", "}", "[", "]", ",", ":", "0", "1", "-", "+", ".", "e", "E", "t", "n", "u", "\\u00"],
     ...["\u0000", "\u001f", " ", "\n", "\u00a0", "\ufeff", "null", "tru", "1e", "\\u00fg", "\\x", "é"],
@@ -67,7 +67,7 @@ test("a JSON text in which something was changed is accepted exactly when JSON.p
   const noise = fc.oneof(scrap, fc.string({ maxLength: 3, unit: anyCharacter }), fc.constant(""));
   const document = fc.oneof(fc.constantFrom(...DOCUMENTS), fc.json({ maxDepth: 3 }));
   const where = fc.double({ min: 0, max: 1, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(document, where, fc.nat(3), noise, (text, place, cut, put) => {
       const at = Math.floor(place * text.length);
       assert.ok(agrees(text.slice(0, at) + put + text.slice(at + cut)));
@@ -76,7 +76,7 @@ test("a JSON text in which something was changed is accepted exactly when JSON.p
   );
 });
 
-test("noise is accepted exactly when JSON.parse accepts it", () => {
+test("noise is accepted exactly when JSON.parse accepts it", async () => {
   const pieces = fc.constantFrom(
     ...'{}[]",:\\-+.eE019 tfn\n',
     "true",
@@ -90,7 +90,7 @@ test("noise is accepted exactly when JSON.parse accepts it", () => {
     fc.string({ unit: anyCharacter }),
     fc.array(pieces).map((parts) => parts.join("")),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(noise, (text) => assert.ok(agrees(text))),
     { numRuns: RUNS },
   );
@@ -120,10 +120,10 @@ test("sixteen levels are read, and no more: a million of them are refused withou
   }
 });
 
-test("members and items are visited once each, in order, with their names and values", () => {
+test("members and items are visited once each, in order, with their names and values", async () => {
   const name = fc.string({ unit: anyCharacter }).map((text) => Buffer.from(text).toString());
   const entries = fc.array(fc.tuple(name, fc.json({ maxDepth: 2 })));
-  fc.assert(
+  await fc.assert(
     fc.property(entries, (all) => {
       const members = all.map(([key, json]) => ` ${JSON.stringify(key)} : ${json} `);
       const bytes = Buffer.from(

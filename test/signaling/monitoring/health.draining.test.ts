@@ -23,9 +23,9 @@ test("clients leave evenly, a few at a time", () => {
   assert.deepEqual([Math.min(...groups), Math.max(...groups)], [100, 100]);
 });
 
-test("the last has left when the time is over, whatever the numbers", () => {
+test("the last has left when the time is over, whatever the numbers", async () => {
   const numbers = fc.tuple(fc.integer({ min: 1, max: 20_000 }), fc.integer({ min: 1, max: 60_000 }));
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, ([atStart, drainMs]) => {
       const groups = drain(atStart, drainMs);
       const sum = groups.reduce((all, group) => all + group, 0);

@@ -72,12 +72,12 @@ test("no line shows a client's token, wherever it stands and however its name is
   }
 });
 
-test("whatever is logged, a line stays one line of JSON", () => {
+test("whatever is logged, a line stays one line of JSON", async () => {
   const nasty = fc.oneof(
     fc.string(),
     fc.constantFrom('/?a="b\\', "?a=\\", "?='", 'x?y=\n"', "eyJ..", "?a=b?c=d"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(nasty, nasty, (field, text) => {
       const { log, lines } = logged();
       log.info({ field }, text);

@@ -86,11 +86,11 @@ test("an introduction is read with its signal as it was written", () => {
   });
 });
 
-test("whatever a signal and the fields beside it hold, the scanner takes nothing that the decoder refuses", () => {
+test("whatever a signal and the fields beside it hold, the scanner takes nothing that the decoder refuses", async () => {
   const others = fc
     .array(fc.tuple(spelled, leaf), { maxLength: 2 })
     .map((fields) => fields.map(([key, json]) => `,${key}:${json}`).join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(signal, others, (json, more) => agrees(withSignal(json, more))),
     { numRuns: RUNS },
   );
@@ -103,16 +103,16 @@ test("with any one byte of an introduction changed, the scanner takes nothing th
       agrees(text.slice(0, at) + put + text.slice(at + 1));
 });
 
-test("whatever a hostile peer sends, the scanner throws nothing and takes nothing that the decoder refuses", () => {
-  fc.assert(fc.property(hostileText(), agrees), { numRuns: RUNS });
+test("whatever a hostile peer sends, the scanner throws nothing and takes nothing that the decoder refuses", async () => {
+  await fc.assert(fc.property(hostileText(), agrees), { numRuns: RUNS });
 });
 
-test("ordinary introductions are taken: it is not left to the decoder to read them all", () => {
+test("ordinary introductions are taken: it is not left to the decoder to read them all", async () => {
   const fields = fc.dictionary(
     fc.constantFrom("type", "sdp", "candidate", "sdpMid"),
     fc.string({ unit: anyCharacter }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fields, (ordinary) => {
       assert.ok(scanIntroduction(Buffer.from(withSignal(JSON.stringify(ordinary)))));
     }),

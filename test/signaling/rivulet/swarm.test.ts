@@ -11,8 +11,8 @@ function coverage(text: string): PieceCoverage {
   return read;
 }
 
-test("a coverage is 16 hex digits in lower case, and is written as it was read", () => {
-  fc.assert(fc.property(hex, (text) => assert.equal(formatCoverage(coverage(text)), text)));
+test("a coverage is 16 hex digits in lower case, and is written as it was read", async () => {
+  await fc.assert(fc.property(hex, (text) => assert.equal(formatCoverage(coverage(text)), text)));
   const wrong = [
     undefined,
     "",
@@ -28,9 +28,9 @@ test("a coverage is 16 hex digits in lower case, and is written as it was read",
   );
 });
 
-test("the gain is the part of what one lacks that the other has, counted bit by bit", () => {
+test("the gain is the part of what one lacks that the other has, counted bit by bit", async () => {
   const ones = (bits: bigint) => [...bits.toString(2)].filter((digit) => digit === "1").length;
-  fc.assert(
+  await fc.assert(
     fc.property(hex, hex, (asker, other) => {
       const [mine, theirs] = [BigInt(`0x${asker}`), BigInt(`0x${other}`)];
       const lacking = ~mine & 0xffff_ffff_ffff_ffffn;

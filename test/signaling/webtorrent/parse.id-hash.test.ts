@@ -17,8 +17,8 @@ const hashIn = (json: string) => {
   return idHashIn(bytes, 1, bytes.length - 1);
 };
 
-test("an id has one hash, however it is written in a message", () => {
-  fc.assert(
+test("an id has one hash, however it is written in a message", async () => {
+  await fc.assert(
     fc.property(id, (text) => {
       for (const json of [
         JSON.stringify(text),
@@ -30,7 +30,7 @@ test("an id has one hash, however it is written in a message", () => {
   );
 });
 
-test("whatever else is written there is no id, exactly as when it is parsed", () => {
+test("whatever else is written there is no id, exactly as when it is parsed", async () => {
   const near = fc
     .tuple(id, fc.nat(20), fc.constantFrom("", "x", "xy", "Ā", "\ud800", "😀", "é", "\n"))
     .map(([text, at, put]) => text.slice(0, at) + put + text.slice(at + 1));
@@ -40,7 +40,7 @@ test("whatever else is written there is no id, exactly as when it is parsed", ()
     fc.json(),
     id.map(escaped),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(written, (json) => {
       const value: unknown = JSON.parse(json);
       assert.equal(hashIn(json), isBinaryId(value) ? idHash(value) : NO_ID, json);
@@ -53,8 +53,8 @@ test("whatever else is written there is no id, exactly as when it is parsed", ()
   );
 });
 
-test("ids that differ in one bit have different hashes", () => {
-  fc.assert(
+test("ids that differ in one bit have different hashes", async () => {
+  await fc.assert(
     fc.property(id, fc.nat(19), fc.nat(7), (text, at, bit) => {
       const other = String.fromCharCode(text.charCodeAt(at) ^ (1 << bit));
       assert.notEqual(idHash(text), idHash(text.slice(0, at) + other + text.slice(at + 1)));

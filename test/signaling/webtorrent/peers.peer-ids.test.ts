@@ -6,9 +6,9 @@ import { peerIdNo } from "../../support/signaling/tracker-texts.ts";
 
 const MOST_ADDRESSES = 4;
 
-test("whoever claims and lets go, an id has few addresses, and the newest holder last", () => {
+test("whoever claims and lets go, an id has few addresses, and the newest holder last", async () => {
   const step = fc.record({ address: fc.nat(7), peer: fc.nat(2), claims: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 80 }), (steps) => {
       const ids = new PeerIds<Holder>();
       const model = new Map<number, Holder[]>();

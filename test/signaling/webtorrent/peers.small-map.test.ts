@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { SmallMap } from "#signaling/webtorrent/peers.ts";
 import { fc } from "#test/support/fast-check.ts";
 
-test("a small map holds what a map holds, and its entries stay as they were when they were asked for", () => {
+test("a small map holds what a map holds, and its entries stay as they were when they were asked for", async () => {
   const step = fc.record({ key: fc.constantFrom("a", "b", "c", "d"), value: fc.nat(9), isSet: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const [small, model] = [new SmallMap<string, number>(), new Map<string, number>()];
       for (const { key, value, isSet } of steps) {

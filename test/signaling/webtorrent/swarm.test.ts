@@ -61,14 +61,14 @@ test("every other member is drawn about as often as any other, and as often firs
   for (const [number, times] of first) assert.ok(Math.abs(times - 1000) < 160, `${number}: ${times}`);
 });
 
-test("whoever comes, goes and changes sides, counts and draws are those of the members", () => {
+test("whoever comes, goes and changes sides, counts and draws are those of the members", async () => {
   const step = fc.record({
     number: fc.nat(12),
     isSeeder: fc.boolean(),
     stays: fc.boolean(),
     want: fc.nat(15),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), fc.integer(), (steps, seed) => {
       const random = seededRandom(seed);
       const swarm = swarmOf();

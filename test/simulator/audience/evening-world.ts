@@ -62,7 +62,7 @@ export function eveningWorld(
 
 function fadeIntervals(random: Random, untilMs: number): [number, number][] {
   const intervals: [number, number][] = [];
-  for (let from = between(random, GOOD_MS); from < untilMs; ) {
+  for (let from = between(random, GOOD_MS); from < untilMs;) {
     const to = from + between(random, FADE_MS);
     intervals.push([from, to]);
     from = to + between(random, GOOD_MS);

@@ -103,7 +103,7 @@ export function changingVisits(
     let totalMs = viewingMs();
     while (random.next() > totalMs / programmeMs) totalMs = viewingMs();
     let watchedMs = random.next() * totalMs;
-    for (let joinsAt = random.next() * audience.joinMs; joinsAt < audience.untilMs; ) {
+    for (let joinsAt = random.next() * audience.joinMs; joinsAt < audience.untilMs;) {
       const leavesAt = joinsAt + totalMs - watchedMs;
       visits.push({
         viewer: internetViewer(random, audience.topRendition),

@@ -116,7 +116,7 @@ export class SimRoom extends RoomNetwork {
   async run(ms: number): Promise<void> {
     const { queue, pending } = this;
     const end = queue.now + ms;
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       // A room works with promises, which have to settle before time goes on.
       await setImmediate();
       while (pending.size > 0) await Promise.allSettled(pending).then(() => setImmediate());

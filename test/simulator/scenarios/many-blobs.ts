@@ -144,7 +144,7 @@ function drawDemands(random: Random, blobs: readonly SimContent[], hosts: number
     return blobs[upTo.findIndex((weight) => at < weight)] as SimContent;
   };
   const demands = Array.from({ length: hosts }, () => [draw()]);
-  for (let downloads = hosts; downloads < Math.round(hosts * DOWNLOADS_PER_HOST); ) {
+  for (let downloads = hosts; downloads < Math.round(hosts * DOWNLOADS_PER_HOST);) {
     const [demand, blob] = [demands[random.below(hosts)] as SimContent[], draw()];
     if (demand.includes(blob)) continue;
     demand.push(blob);

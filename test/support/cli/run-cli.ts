@@ -73,7 +73,7 @@ function spawnNode(args: readonly string[], env: Readonly<Record<string, string>
   let stdout = "";
   let stderr = "";
   const said = async (pattern: RegExp): Promise<RegExpExecArray> => {
-    for (let isOver = false; ; ) {
+    for (let isOver = false; ;) {
       const found = pattern.exec(stdout) ?? pattern.exec(stderr);
       if (found) return found;
       if (isOver) throw new Error(`Never said ${pattern}:\n${stdout}${stderr}`);

@@ -68,6 +68,7 @@ function deliver(signal: NodeJS.Signals, listeners: ReadonlySet<unknown>): void 
   // A command that finds no other listener sends the signal to the process.
   const shield = () => {};
   process.on(signal, shield);
-  for (const listener of process.listeners(signal)) if (listeners.has(listener)) listener(signal);
+  const all = process.listeners(signal) as NodeJS.SignalsListener[];
+  for (const listener of all) if (listeners.has(listener)) listener(signal);
   process.off(signal, shield);
 }

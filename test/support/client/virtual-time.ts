@@ -23,11 +23,15 @@ export interface VirtualTimeOptions {
 class VirtualTimer {
   dueAt = 0;
 
-  constructor(
-    readonly run: () => void,
-    readonly delayMs: number,
-    readonly repeats: boolean,
-  ) {}
+  readonly run: () => void;
+  readonly delayMs: number;
+  readonly repeats: boolean;
+
+  constructor(run: () => void, delayMs: number, repeats: boolean) {
+    this.run = run;
+    this.delayMs = delayMs;
+    this.repeats = repeats;
+  }
 
   unref(): this {
     return this;

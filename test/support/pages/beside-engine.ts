@@ -9,7 +9,7 @@ export async function besideEngine<Args extends readonly (number | string)[]>(
   run: (...args: Args) => void,
   ...args: Args
 ): Promise<void> {
-  const code = `globalThis.__name = (named) => named; (${run})(...${JSON.stringify(args)});`;
+  const code = `(${run})(...${JSON.stringify(args)});`;
   await page.evaluateOnNewDocument(code);
   await page.evaluateOnNewDocument(
     (code, name) => {

@@ -11,8 +11,6 @@ export async function watchedPage(
   const consoleLines: string[] = [];
   page.on("console", (message) => consoleLines.push(message.text()));
   page.on("pageerror", (error) => consoleLines.push(String(error)));
-  // Functions that run in the page may come from tsx, which names them through this helper.
-  await page.evaluateOnNewDocument("self.__name = (named) => named");
   await prepare?.(page);
   return { page, consoleLines };
 }

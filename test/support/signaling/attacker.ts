@@ -13,14 +13,14 @@ export interface Hostile {
 const BATCH = 250;
 
 /** `count` hostile messages, with binary noise, oversized and broken ones among them. */
-export function hostileMessages(
+export async function hostileMessages(
   texts: fc.Arbitrary<string>,
   size: {
     readonly count: number;
     readonly ending: number;
     readonly maxMessageBytes: number;
   },
-): Hostile[] {
+): Promise<Hostile[]> {
   const { count, ending, maxMessageBytes } = size;
   const oversized = fc
     .integer({ min: maxMessageBytes, max: 4 * maxMessageBytes })
@@ -38,8 +38,8 @@ export function hostileMessages(
       fc.constant("x".repeat(4 * maxMessageBytes + 1)),
     )
     .map((data) => ({ data, binary: false, ends: true }));
-  const messages = fc.sample(survivable, { numRuns: count - ending });
-  const endings = fc.sample(last, { numRuns: ending });
+  const messages = await fc.sample(survivable, { numRuns: count - ending });
+  const endings = await fc.sample(last, { numRuns: ending });
   const gap = Math.floor(messages.length / ending);
   return messages.flatMap((message, n) => [
     message,
@@ -69,7 +69,7 @@ export class Attacker {
   }
 
   async attack(messages: readonly Hostile[]): Promise<void> {
-    for (let at = 0, socket = await this.#connect(); at < messages.length; ) {
+    for (let at = 0, socket = await this.#connect(); at < messages.length;) {
       if (socket.readyState !== WebSocket.OPEN) socket = await this.#connect();
       for (const message of messages.slice(at, at + BATCH)) {
         at += 1;

@@ -43,7 +43,7 @@ export class AudienceStage extends Stage {
 
   pass(ms: number, stepMs = 5 * second): void {
     this.sweep();
-    for (const end = this.now + ms; this.now < end; ) {
+    for (const end = this.now + ms; this.now < end;) {
       this.now = Math.min(end, this.now + stepMs);
       this.sweep();
     }

@@ -44,7 +44,7 @@ function baseOf(character: string): string {
   if (compare(character, "") === 0) return "";
   alphabet ??= spellings().sort(compare);
   let low = 0;
-  for (let high = alphabet.length - 1; low < high; ) {
+  for (let high = alphabet.length - 1; low < high;) {
     const middle = (low + high) >> 1;
     if (compare(alphabet[middle] as string, character) < 0) low = middle + 1;
     else high = middle;

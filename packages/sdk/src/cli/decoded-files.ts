@@ -73,7 +73,7 @@ export async function hashDecoded({ path, name, location }: ListedFile): Promise
 async function* pieceHashes(chunks: AsyncIterable<Buffer>, pieceBytes: number): AsyncGenerator<Buffer> {
   let [hash, filled] = [createHash("sha256"), 0];
   for await (const chunk of chunks)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const part = chunk.subarray(at, at + pieceBytes - filled);
       hash.update(part);
       at += part.length;

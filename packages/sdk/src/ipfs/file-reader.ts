@@ -22,7 +22,7 @@ export async function* readFile(
 ): AsyncGenerator<Uint8Array> {
   /** The next part is the last. */
   const unread: Unread[] = [];
-  for (let node = file, offset = 0; ; ) {
+  for (let node = file, offset = 0; ;) {
     let partEnd = offset + node.sizeBytes;
     for (const part of [...node.parts].reverse()) {
       const partStart = partEnd - part.sizeBytes;

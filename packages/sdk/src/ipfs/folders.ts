@@ -23,7 +23,7 @@ export async function findEntry(
 ): Promise<DagLink | undefined> {
   if (folder.type === "folder") return folder.links.find((link) => equalBytes(link.name, name));
   const hash = await hashBits(name);
-  for (let branches = branchesOf(folder, ""); ; ) {
+  for (let branches = branchesOf(folder, ""); ;) {
     const branch = branches.find(({ bits }) => hash.startsWith(bits));
     if (!branch) return undefined;
     if (!leadsToShard(branch)) return equalBytes(branch.link.name, name) ? branch.link : undefined;

@@ -100,7 +100,7 @@ class Walk {
 
   async resources(root: CID, path: string): Promise<Resource[]> {
     const resources: Resource[] = [];
-    for (let level: Iterable<Promise<Finding>> | undefined = [this.#open(root, path)]; level; ) {
+    for (let level: Iterable<Promise<Finding>> | undefined = [this.#open(root, path)]; level;) {
       const visits: Visit[] = [];
       for await (const { resource, next = [], openedBytes } of lookAhead(level, CONCURRENT_ENTRIES)) {
         if (resource) resources.push(resource);

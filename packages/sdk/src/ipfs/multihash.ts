@@ -1,8 +1,8 @@
-import { blake2b, blake2s } from "@noble/hashes/blake2";
-import { blake3 } from "@noble/hashes/blake3";
-import { sha1 } from "@noble/hashes/legacy";
-import { sha512 } from "@noble/hashes/sha2";
-import * as sha3 from "@noble/hashes/sha3";
+import { blake2b, blake2s } from "@noble/hashes/blake2.js";
+import { blake3 } from "@noble/hashes/blake3.js";
+import { sha1 } from "@noble/hashes/legacy.js";
+import { sha512 } from "@noble/hashes/sha2.js";
+import * as sha3 from "@noble/hashes/sha3.js";
 import type { CID } from "multiformats/cid";
 import { equalBytes } from "../base/bytes.ts";
 import type { Hasher } from "../engine/ports.ts";

@@ -61,6 +61,6 @@ export function readFields(message: Uint8Array = new Uint8Array()): Fields {
 export function repeatedNumbers({ numbers, bytes }: Fields, field: number): number[] {
   const values = [...(numbers[field] ?? [])];
   for (const packed of bytes[field] ?? [])
-    for (const cursor = new Cursor(packed); !cursor.isDone; ) values.push(cursor.varint());
+    for (const cursor = new Cursor(packed); !cursor.isDone;) values.push(cursor.varint());
   return values;
 }

@@ -88,11 +88,7 @@ export type AllWords = Readonly<Record<keyof typeof TABLE, string>>;
 export type Words = Partial<AllWords & Record<UnusedWord, string>>;
 /** Translations for earlier releases have these. */
 type UnusedWord =
-  | "tab"
-  | "wasted"
-  | "unused"
-  | `role:${"" | "leader" | "follower"}`
-  | `state:${"starting" | "running"}`;
+  "tab" | "wasted" | "unused" | `role:${"" | "leader" | "follower"}` | `state:${"starting" | "running"}`;
 
 /**
  * The language of the options; otherwise the first of `preferred` that is built in; otherwise English. In a language that is

@@ -109,12 +109,7 @@ interface NeighboursFrame extends FrameHeader {
 }
 
 export type NetworkFrame =
-  | HelloFrame
-  | ByeFrame
-  | NeighboursFrame
-  | HeaderOnlyFrame<"taken">
-  | HeaderOnlyFrame<"alive">
-  | Routed;
+  HelloFrame | ByeFrame | NeighboursFrame | HeaderOnlyFrame<"taken"> | HeaderOnlyFrame<"alive"> | Routed;
 
 /** In a function, so that bundles which do not use them leave them out. */
 const createCodecs = (): FrameCodec<NetworkFrame>[] => [

@@ -11,8 +11,6 @@ interface SocketGuardParts {
   /** Undefined: no limit for one address. */
   readonly maxConnectionsPerAddress: number | undefined;
   readonly scaleOf?: LimitScale;
-  /** Closes all sockets that are only kept open for a next request. */
-  readonly closeIdle: () => void;
 }
 
 /** The parts of Node's TCP socket that are used here. */
@@ -32,20 +30,17 @@ export class SocketGuard {
   /** The number of sockets that the server accepts in all. */
   readonly most: number;
   readonly #mostOf: (address: string) => number;
-  readonly #closeIdle: () => void;
   readonly #open = new CountMap();
-  /** Undefined without a limit for one address. */
-  readonly #idle: Map<string, Set<GuardedSocket>> | undefined;
+  /** Kept open for a next request. Node's `closeIdleConnections` would also close those whose first is on its way. */
+  readonly #idle = new Map<string, Set<GuardedSocket>>();
   /** Of the sockets that have been idle. A closed one no longer tells. */
   readonly #addressOf = new WeakMap<GuardedSocket, string>();
   #sockets = 0;
 
-  constructor({ maxConnections, maxConnectionsPerAddress, scaleOf = UNSCALED, closeIdle }: SocketGuardParts) {
+  constructor({ maxConnections, maxConnectionsPerAddress, scaleOf = UNSCALED }: SocketGuardParts) {
     this.most = maxConnections + HEADROOM;
     this.#mostOf = (address) =>
       (maxConnectionsPerAddress ?? Number.POSITIVE_INFINITY) * scaleOf(address) + ADDRESS_HEADROOM;
-    this.#closeIdle = closeIdle;
-    this.#idle = maxConnectionsPerAddress === undefined ? undefined : new Map();
   }
 
   /** Addresses with an open socket. */
@@ -57,15 +52,14 @@ export class SocketGuard {
     const address = addressKey(socket.remoteAddress ?? "");
     const open = this.#open.of(address);
     const mostOfAddress = this.#mostOf(address);
-    if (open + 1 > mostOfAddress - ADDRESS_HEADROOM / 2)
-      for (const idle of this.#idle?.get(address) ?? []) idle.destroy();
+    if (open + 1 > mostOfAddress - ADDRESS_HEADROOM / 2) this.#closeIdle(address);
     if (open >= mostOfAddress) {
       socket.destroy();
       return;
     }
     this.#open.add(address);
     this.#sockets += 1;
-    if (this.#sockets > this.most - HEADROOM / 2) this.#closeIdle();
+    if (this.#sockets > this.most - HEADROOM / 2) for (const one of this.#idle.keys()) this.#closeIdle(one);
     socket.on("close", () => {
       this.#sockets -= 1;
       this.#open.add(address, -1);
@@ -74,7 +68,7 @@ export class SocketGuard {
 
   /** Its response is sent. With TLS this is not the socket that was admitted, but the one on top of it. */
   idle(socket: GuardedSocket): void {
-    if (!this.#idle || socket.destroyed) return;
+    if (socket.destroyed) return;
     if (!this.#addressOf.has(socket)) socket.on("close", () => this.busy(socket));
     const address = ensure(this.#addressOf, socket, () => addressKey(socket.remoteAddress ?? ""));
     ensure(this.#idle, address, () => new Set()).add(socket);
@@ -83,7 +77,12 @@ export class SocketGuard {
   /** It has brought a request. */
   busy(socket: GuardedSocket): void {
     const address = this.#addressOf.get(socket) ?? "";
-    const idle = this.#idle?.get(address);
-    if (idle?.delete(socket) && idle.size === 0) this.#idle?.delete(address);
+    const idle = this.#idle.get(address);
+    if (idle?.delete(socket) && idle.size === 0) this.#idle.delete(address);
+  }
+
+  #closeIdle(address: string): void {
+    for (const socket of this.#idle.get(address) ?? []) socket.destroy();
+    this.#idle.delete(address);
   }
 }

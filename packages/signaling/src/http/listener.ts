@@ -72,7 +72,6 @@ export class SignalingListener {
       maxConnectionsPerAddress:
         options.trustProxy.length === 0 ? options.maxConnectionsPerAddress * socketsPerClient : undefined,
       scaleOf: parts.scaleOf,
-      closeIdle: () => server.closeIdleConnections(),
     });
     server.maxConnections = guard.most;
     server.setTimeout(SILENCE_MS);
@@ -152,7 +151,7 @@ export class SignalingListener {
     const atStart = connections.size;
     runtime.logger.info({ connections: atStart, drainMs }, "Draining.");
     const startedAt = runtime.now();
-    for (let elapsedMs = 0; elapsedMs < drainMs && connections.size > 0 && !this.#closing; ) {
+    for (let elapsedMs = 0; elapsedMs < drainMs && connections.size > 0 && !this.#closing;) {
       const draining = { atStart, open: connections.size, drainMs, elapsedMs };
       webSockets.deliver(connections.drain(leavingNow(draining), runtime.now()));
       await new Promise((resolve) => setTimeout(resolve, drainStepMs(drainMs)));

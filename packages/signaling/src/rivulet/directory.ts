@@ -48,8 +48,7 @@ export interface Listing {
 }
 
 type AnnounceResult =
-  | ({ readonly outcome: "listed" } & Listing)
-  | ({ readonly outcome: "refused" } & Refusal);
+  ({ readonly outcome: "listed" } & Listing) | ({ readonly outcome: "refused" } & Refusal);
 
 /** File swarms are refused beyond this share of each limit on swarms, so that they never crowd out a manifest. */
 const FILE_SHARE = 1 / 2;

@@ -20,7 +20,7 @@ export class IndexedTrack {
     this.bytes = bytes;
     const view = new DataView(bytes.buffer);
     const ends: Record<string, number[]> = {};
-    for (let start = 0; start < bytes.length; ) {
+    for (let start = 0; start < bytes.length;) {
       const end = start + view.getUint32(start);
       const box = new TextDecoder().decode(bytes.subarray(start + 4, start + 8));
       ends[box] = [...(ends[box] ?? []), end];

@@ -121,7 +121,7 @@ export class CallPage {
       .connect(context.createChannelSplitter(2));
     const analysers = TONES.map(() => context.createAnalyser());
     for (const [channel, analyser] of analysers.entries()) splitter.connect(analyser, channel);
-    for (const end = context.currentTime + 0.2; context.currentTime < end; )
+    for (const end = context.currentTime + 0.2; context.currentTime < end;)
       await new Promise((resolve) => setTimeout(resolve, 20));
     const levels = analysers.map((analyser) => {
       const spectrum = new Float32Array(analyser.frequencyBinCount);

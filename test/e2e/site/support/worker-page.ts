@@ -156,7 +156,7 @@ async function isStored(body: Uint8Array): Promise<boolean> {
   const pieces = values.filter(
     (value): value is Uint8Array => value instanceof Uint8Array && value.length > 0,
   );
-  for (let start = 0; start < body.length; ) {
+  for (let start = 0; start < body.length;) {
     const next = pieces.find((piece) => piece.every((byte, at) => byte === body[start + at]));
     if (!next) return false;
     start += next.length;

@@ -105,7 +105,7 @@ const MARKUP = [
   '<meta http-equiv="Content-Security-Policy" content="img-src *">',
 ];
 
-test(`any markup, after any runs, is restored byte for byte (seed ${SEED})`, () => {
+test(`any markup, after any runs, is restored byte for byte (seed ${SEED})`, async () => {
   const patient = { ...SETUP, root: undefined, attributes: new Map([["data-patience-ms", "900"]]) };
   const property = fc.property(
     fc.array(fc.constantFrom(...MARKUP), { maxLength: 16, size: "max" }),
@@ -116,7 +116,7 @@ test(`any markup, after any runs, is restored byte for byte (seed ${SEED})`, () 
       assert.deepEqual(restore(setups.reduce((bytes, setup) => prepare(bytes, setup).bytes, built)), built);
     },
   );
-  fc.assert(property, { numRuns: isFull ? 300 : 60 });
+  await fc.assert(property, { numRuns: isFull ? 300 : 60 });
 });
 
 test("a page that is compressed, or in an unknown encoding, is left alone and reported", () => {

@@ -14,7 +14,7 @@ function measured(earlier?: number) {
   let now = 0;
   capacity.begin(now, RESPONSE_MS);
   const flow = (ms: number, origin: number, peers = 0) => {
-    for (const end = now + ms; now < end; ) {
+    for (const end = now + ms; now < end;) {
       now += 10;
       capacity.peersSent(10 * peers);
       capacity.originSent(10 * origin, now);

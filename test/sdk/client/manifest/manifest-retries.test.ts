@@ -29,7 +29,7 @@ function failing(t: TestContext, error: RivuletError, jitter = 0) {
   });
   retries.failed(error);
   const pass = (ms: number, { isBusy }: { isBusy: boolean }) => {
-    for (const end = now + ms; now < end; ) {
+    for (const end = now + ms; now < end;) {
       if (isBusy) retries.needed();
       now += 250;
       t.mock.timers.tick(250);

@@ -25,8 +25,8 @@ function piecesOf(bytes: Uint8Array, first: number): Cut[] {
   return cut;
 }
 
-test("however the bytes come, the pieces are the same", () => {
-  fc.assert(
+test("however the bytes come, the pieces are the same", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(BYTES.length), { maxLength: 12 }), (cuts) => {
       const one = cutter();
       let at = 0;

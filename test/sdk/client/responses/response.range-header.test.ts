@@ -45,9 +45,9 @@ test("several ranges, other units and junk are ignored", () => {
     assert.equal(readRange(header, 100), "ignored", header);
 });
 
-test("whatever the header, a range lies within the body and is not empty", () => {
+test("whatever the header, a range lies within the body and is not empty", async () => {
   const part = fc.oneof(fc.nat(200).map(String), fc.constant(""), fc.string({ maxLength: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(part, part, fc.nat(100), (first, last, size) => {
       const range = readRange(`bytes=${first}-${last}`, size);
       if (typeof range === "string") return;
@@ -56,8 +56,8 @@ test("whatever the header, a range lies within the body and is not empty", () =>
   );
 });
 
-test("for a first and a last position the range is what a slice would give", () => {
-  fc.assert(
+test("for a first and a last position the range is what a slice would give", async () => {
+  await fc.assert(
     fc.property(fc.nat(50), fc.nat(50), fc.nat(40), (first, last, size) => {
       const range = readRange(`bytes=${first}-${last}`, size);
       const whole = Array.from({ length: size }, (_, i) => i);

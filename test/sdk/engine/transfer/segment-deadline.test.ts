@@ -20,8 +20,8 @@ const FAST = { bytesPerSecond: 1e9, firstByteMs: 0 };
 const waitMs = (dueInMs: number, bandwidth = FAST, lengthBytes = 1000) =>
   Math.max(0, deadlineOf(bandwidth, { dueInMs, lengthBytes }).firstByteMs);
 
-test("a segment for which playback has stalled does not wait for peers", () => {
-  fc.assert(
+test("a segment for which playback has stalled does not wait for peers", async () => {
+  await fc.assert(
     fc.property(bandwidths, lengths, (bandwidth, lengthBytes) => {
       const { firstByteMs, discoveryTimeoutMs } = deadlineOf(bandwidth, { dueInMs: 0, lengthBytes });
       assert.deepEqual([firstByteMs <= 0, discoveryTimeoutMs], [true, 0]);
@@ -29,8 +29,8 @@ test("a segment for which playback has stalled does not wait for peers", () => {
   );
 });
 
-test("the later a segment is due, the longer it may wait, within the players' timeouts", () => {
-  fc.assert(
+test("the later a segment is due, the longer it may wait, within the players' timeouts", async () => {
+  await fc.assert(
     fc.property(bandwidths, lengths, dues, dues, (bandwidth, lengthBytes, some, more) => {
       assert.ok(waitMs(some + more, bandwidth, lengthBytes) >= waitMs(some, bandwidth, lengthBytes));
       const { firstByteMs, stallMs = Number.NaN } = deadlineOf(bandwidth, {
@@ -43,8 +43,8 @@ test("the later a segment is due, the longer it may wait, within the players' ti
   assert.ok(waitMs(4000) > waitMs(3000) && waitMs(1e9) > 1000);
 });
 
-test("after a wait the origin can deliver a whole segment with a third of the buffer left, and half of a short one", () => {
-  fc.assert(
+test("after a wait the origin can deliver a whole segment with a third of the buffer left, and half of a short one", async () => {
+  await fc.assert(
     fc.property(bandwidths, lengths, dues, (bandwidth, lengthBytes, due) => {
       const firstByteMs = waitMs(due, bandwidth, lengthBytes);
       if (firstByteMs === 0) return;
@@ -64,8 +64,8 @@ test("a segment that the origin could hardly deliver in time does not wait for p
   assert.equal(waitMs(5000, { bytesPerSecond: 1e9, firstByteMs: 6000 }), 0);
 });
 
-test("a segment waits for new peers no longer than for connected ones, nor than `patienceMs`", () => {
-  fc.assert(
+test("a segment waits for new peers no longer than for connected ones, nor than `patienceMs`", async () => {
+  await fc.assert(
     fc.property(bandwidths, lengths, dues, fc.nat(5000), (bandwidth, lengthBytes, dueInMs, patienceMs) => {
       const { firstByteMs, discoveryTimeoutMs } = deadlineOf(bandwidth, {
         discoveryTimeoutMs: patienceMs,
@@ -77,8 +77,8 @@ test("a segment waits for new peers no longer than for connected ones, nor than 
   );
 });
 
-test("of a stream that is played while it loads, only the needed bytes count, and they come in order", () => {
-  fc.assert(
+test("of a stream that is played while it loads, only the needed bytes count, and they come in order", async () => {
+  await fc.assert(
     fc.property(bandwidths, lengths, dues, (bandwidth, bytes, dueInMs) => {
       const stream = deadlineOf(bandwidth, { dueInMs, bytes, lengthBytes: 2 * bytes });
       assert.deepEqual(
@@ -148,10 +148,10 @@ test("a live segment's ranges are not coalesced far ahead", () => {
   assert.equal(segmentDeadline(segmentFacts(LIVE), { ...SMALL_AUDIENCE, size: "large" }).coalesceMs, 250);
 });
 
-test("no wait for peers outlasts the player's timeout, not even beside a full origin", () => {
+test("no wait for peers outlasts the player's timeout, not even beside a full origin", async () => {
   const timeouts = fc.integer({ min: 1, max: 20_000 });
   const sizes = fc.constantFrom("small", "large");
-  fc.assert(
+  await fc.assert(
     fc.property(
       bandwidths,
       lengths,

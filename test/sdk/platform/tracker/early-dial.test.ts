@@ -85,7 +85,9 @@ const SIGNAL = "wss://signal.example";
 function dialled(browser: object, options: Parameters<typeof dialEarly>[0]) {
   const urls: string[] = [];
   class Socket {
-    constructor(readonly url: string) {
+    readonly url: string;
+    constructor(url: string) {
+      this.url = url;
       urls.push(url);
     }
   }

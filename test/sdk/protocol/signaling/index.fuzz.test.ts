@@ -25,14 +25,14 @@ for (const [name, decode] of [
   ["a peer's", decodeClientMessage],
   ["a server's", decodeServerMessage],
 ] as const) {
-  test(`${RUNS} hostile strings decoded as ${name} message throw only the protocol's own errors (seed ${SEED})`, () => {
+  test(`${RUNS} hostile strings decoded as ${name} message throw only the protocol's own errors (seed ${SEED})`, async () => {
     const seen = new Set<string>();
     // A small limit, so that texts over it are not the slow part.
     const property = fc.property(
       hostileText(),
       (text) => void seen.add(outcome((it) => decode(it, 4096), text)),
     );
-    fc.assert(property, { numRuns: RUNS });
+    await fc.assert(property, { numRuns: RUNS });
     assert.deepEqual([...seen].sort(), OUTCOMES, "the texts did not reach every outcome");
     assert.equal(Object.hasOwn(Object.prototype, "polluted"), false);
   });

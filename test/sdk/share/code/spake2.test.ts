@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { p256 } from "@noble/curves/nist";
+import { p256 } from "@noble/curves/nist.js";
 import { fromHex, toHex } from "#sdk/base/bytes.ts";
 import { P256, type Spake2, startSpake2 } from "#sdk/share/code/spake2.ts";
 

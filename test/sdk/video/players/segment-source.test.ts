@@ -79,9 +79,9 @@ const real = fc
   .tuple(fc.nat(100_000), fc.nat(20_000), fc.nat(20_000))
   .map(([start, first, rest]) => ({ start, first: start + first, end: start + first + rest }));
 
-test("a player sees a load take as long as the connection needs for it", () => {
+test("a player sees a load take as long as the connection needs for it", async () => {
   const bandwidth = { bytesPerSecond: 250_000, firstByteMs: 80 };
-  fc.assert(
+  await fc.assert(
     fc.property(real, fc.integer({ min: 1, max: 10_000_000 }), (times, bytes) => {
       const { start, first, end } = loadTimes(times, bytes, bandwidth);
       assert.equal(end, times.end, "it ends when it did");
@@ -91,8 +91,8 @@ test("a player sees a load take as long as the connection needs for it", () => {
   );
 });
 
-test("before the connection was measured a player sees the real times", () => {
-  fc.assert(
+test("before the connection was measured a player sees the real times", async () => {
+  await fc.assert(
     fc.property(real, fc.nat(), (times, bytes) =>
       assert.deepEqual(loadTimes(times, bytes, undefined), times),
     ),

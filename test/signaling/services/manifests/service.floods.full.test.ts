@@ -11,7 +11,7 @@ import { cdn, vod } from "#test/support/signaling/title-stage.ts";
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 
 test("floods of unknown URLs, titles, segments and viewer ids from many addresses fit into a small heap", async () => {
-  const flags = ["--max-old-space-size=96", "--conditions=rivulet-source", "--import", "tsx"];
+  const flags = ["--max-old-space-size=96", "--conditions=rivulet-source"];
   const args = [...flags, "test/support/signaling/segment-flood.ts"];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT });
   const { counts, cacheBytes } = JSON.parse(stdout);

@@ -72,13 +72,13 @@ test("anything but a well-formed binding request is dropped", () => {
     assert.equal(respond(bytes), undefined, what);
 });
 
-test("no request throws, or gets more than 12 bytes more than it has, 24 over IPv6", () => {
+test("no request throws, or gets more than 12 bytes more than it has, 24 over IPv6", async () => {
   const attribute = fc
     .tuple(fc.nat(0xffff), fc.nat(2), fc.oneof({ arbitrary: fc.constant(0), weight: 9 }, fc.nat(9)))
     .map(([type, words, excess]) =>
       Buffer.of(type >> 8, type, 0, 4 * words + excess, ...Buffer.alloc(4 * words)),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(attribute, { maxLength: 40 }), (attributes) => {
       const request = withAttributes(Buffer.concat(attributes));
       assert.ok((respond(request)?.length ?? 0) <= request.length + 12);

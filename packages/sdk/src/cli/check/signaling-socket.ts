@@ -47,7 +47,7 @@ export async function connect({ options, visitor, token }: Setup, policy: boolea
   const next = async <Type extends ServerMessage["type"]>(type: Type) => {
     for (;;) {
       const event = await received.next().catch(() => undefined);
-      const message = attempt(() => decodeServerMessage(String(event?.value[0])));
+      const message = attempt(() => decodeServerMessage(String(event?.value?.[0])));
       if (message?.type === "error") throw new Refusal(message.code, message.message);
       if (!message || message.type === type)
         return message as Extract<ServerMessage, { type: Type }> | undefined;

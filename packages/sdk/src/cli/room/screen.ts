@@ -31,7 +31,7 @@ export class Screen {
     // Taken now, since lines that come before there is an iterator are lost.
     this.lines = reader[Symbol.asyncIterator]();
     if (!terminal) return;
-    // Node 20 turns this off during a paste, and then puts the text at the end of the line instead of at the cursor.
+    // Node.js turns this off during a paste, and then puts the text at the end of the line instead of at the cursor.
     Object.defineProperty(reader, "isCompletionEnabled", { get: () => true, set: () => {} });
     // While `readline` reads from a terminal, Ctrl-C is a character.
     reader.on("SIGINT", () => process.emit("SIGINT", "SIGINT"));

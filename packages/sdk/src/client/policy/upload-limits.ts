@@ -4,12 +4,7 @@ import type { GivenOptions } from "../options.ts";
 
 /** The restrictions that a page has by itself, without its site's policy. */
 export type UploadLimit =
-  | Conditions["because"][number]
-  | "cpu"
-  | "bandwidth"
-  | "upload"
-  | "uploadSlots"
-  | "maxUploadBytes";
+  Conditions["because"][number] | "cpu" | "bandwidth" | "upload" | "uploadSlots" | "maxUploadBytes";
 
 interface UploadFacts {
   readonly device: Pick<Conditions, "because">;

@@ -201,7 +201,7 @@ export class OwnFileList {
     const listed: PieceRun[] = [];
     for (const run of runs) {
       const end = run.first + run.count;
-      for (let piece = Math.max(run.first, geometry.first); piece < end && listed.length < limit; ) {
+      for (let piece = Math.max(run.first, geometry.first); piece < end && listed.length < limit;) {
         const resource = geometry.resourceOf(piece);
         const file = geometry.piecesOf(resource);
         const count = Math.min(end, file.first + file.count) - piece;

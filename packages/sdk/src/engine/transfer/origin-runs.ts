@@ -133,7 +133,7 @@ function endOfNeeds(
   const last = all.first + all.count - 1;
   const maxBytes = RUN_BLOCKS * options.assignmentBlockBytes;
   let end = piece;
-  for (let bytes = 0; end <= last && needs.has(end) && !taken.has(end) && bytes < maxBytes; ) {
+  for (let bytes = 0; end <= last && needs.has(end) && !taken.has(end) && bytes < maxBytes;) {
     // The last piece of a resource is not worth a request of its own.
     if (withPeerSource.has(end) && bytes >= maxSharedBytes(input, window) && end < last) break;
     bytes += geometry.length(end++);

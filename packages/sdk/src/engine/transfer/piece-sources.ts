@@ -98,12 +98,7 @@ export interface Supplier {
  * - `origin-only`: there is no other source, or its download has fallen behind.
  */
 export type ExpectedSource =
-  | "downloading"
-  | "on-peer"
-  | "peer-fetching"
-  | "peer-assigned"
-  | "undiscovered"
-  | "origin-only";
+  "downloading" | "on-peer" | "peer-fetching" | "peer-assigned" | "undiscovered" | "origin-only";
 
 /** True if a known peer may send the piece. */
 export function isKnownPeer(source: ExpectedSource): boolean {

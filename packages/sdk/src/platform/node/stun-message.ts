@@ -67,7 +67,7 @@ function writeAttribute([type, value]: Attribute): Buffer {
 export function readStun(bytes: Buffer): StunMessage | undefined {
   if (bytes.length < HEADER_BYTES || !bytes.subarray(4, 8).equals(MAGIC)) return undefined;
   const attributes = new Map<number, Buffer>();
-  for (let at = HEADER_BYTES; at + 4 <= bytes.length; ) {
+  for (let at = HEADER_BYTES; at + 4 <= bytes.length;) {
     const length = bytes.readUInt16BE(at + 2);
     const type = bytes.readUInt16BE(at);
     if (!attributes.has(type)) attributes.set(type, bytes.subarray(at + 4, at + 4 + length));

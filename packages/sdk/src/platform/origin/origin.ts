@@ -74,7 +74,7 @@ export class FetchOrigin implements Origin {
     const { url, start, end, signal } = request;
     if (end !== undefined && end <= start) return request.onAnswer({ kind: "range" });
     const reader = new RangeReader(request);
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       if (signal.aborted) throw new RivuletError("aborted", `The fetch of ${url} was aborted.`);
       const before = reader.position;
       const outcome = await this.#attempt(reader, failures);

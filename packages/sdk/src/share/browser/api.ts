@@ -43,10 +43,7 @@ export interface ReceiveOptions extends ShareOptions {
  * the first folder.
  */
 export type Shareable =
-  | File
-  | { readonly file: File; readonly path: string }
-  | FileSystemFileHandle
-  | FileSystemDirectoryHandle;
+  File | { readonly file: File; readonly path: string } | FileSystemFileHandle | FileSystemDirectoryHandle;
 
 /** What `share` and `receive` have in common. */
 export interface OpenShare {

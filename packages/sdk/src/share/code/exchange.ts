@@ -1,5 +1,5 @@
-import { hkdf } from "@noble/hashes/hkdf";
-import { sha256 } from "@noble/hashes/sha2";
+import { hkdf } from "@noble/hashes/hkdf.js";
+import { sha256 } from "@noble/hashes/sha2.js";
 import { concatBytes } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { unshared } from "../../platform/crypto.ts";

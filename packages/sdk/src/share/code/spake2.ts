@@ -1,8 +1,8 @@
-import { type WeierstrassPointCons, weierstrassN } from "@noble/curves/abstract/weierstrass";
-import { bytesToNumberBE, equalBytes, numberToBytesBE, numberToBytesLE } from "@noble/curves/utils";
-import { hkdf } from "@noble/hashes/hkdf";
-import { hmac } from "@noble/hashes/hmac";
-import { sha256 } from "@noble/hashes/sha2";
+import { type WeierstrassPointCons, weierstrass } from "@noble/curves/abstract/weierstrass.js";
+import { bytesToNumberBE, equalBytes, numberToBytesBE, numberToBytesLE } from "@noble/curves/utils.js";
+import { hkdf } from "@noble/hashes/hkdf.js";
+import { hmac } from "@noble/hashes/hmac.js";
+import { sha256 } from "@noble/hashes/sha2.js";
 import { attempt } from "../../base/attempt.ts";
 import { concatBytes, fromHex } from "../../base/bytes.ts";
 import { utf8 } from "../../platform/secure/keys.ts";
@@ -59,7 +59,7 @@ export interface Spake2Keys {
 let curve: WeierstrassPointCons<bigint> | undefined;
 
 export function startSpake2({ role, identities, w, scalar }: Spake2Inputs): Spake2 {
-  curve ??= weierstrassN(P256);
+  curve ??= weierstrass(P256);
   const Point = curve;
   const ordered = <T>(own: T, other: T): [T, T] => (role === "A" ? [own, other] : [other, own]);
   const [ownMask, otherMask] = ordered(Point.fromBytes(fromHex(M)), Point.fromBytes(fromHex(N)));

@@ -2,7 +2,7 @@ import type { FileHandle } from "node:fs/promises";
 
 /** Fills `bytes` with what the file has from `position` on; false when the file ends before. */
 export async function readFully(handle: FileHandle, bytes: Uint8Array, position: number): Promise<boolean> {
-  for (let filled = 0; filled < bytes.byteLength; ) {
+  for (let filled = 0; filled < bytes.byteLength;) {
     const { bytesRead } = await handle.read(bytes, filled, bytes.byteLength - filled, position + filled);
     if (bytesRead === 0) return false;
     filled += bytesRead;

@@ -141,7 +141,7 @@ export class FileSink implements ShareSink {
 const PARALLEL_FILES = 8;
 
 async function writeFully(handle: FileHandle, bytes: Uint8Array, position: number): Promise<void> {
-  for (let written = 0; written < bytes.byteLength; ) {
+  for (let written = 0; written < bytes.byteLength;) {
     const left = bytes.byteLength - written;
     written += (await handle.write(bytes, written, left, position + written)).bytesWritten;
   }

@@ -30,7 +30,7 @@ const CHECK_INTERVAL_MS = second;
  */
 export async function recoverFromLosses(options: LossRecoveryOptions): Promise<boolean> {
   const { status, pieces, remainders } = options;
-  for (let checks = 0; checks < LOSS_CHECKS; ) {
+  for (let checks = 0; checks < LOSS_CHECKS;) {
     await sleep(CHECK_INTERVAL_MS);
     if (status.state !== "receiving") return false;
     await forEachConcurrently(survey(options).recoverable, PARALLEL_REMAINDERS, async (piece) => {

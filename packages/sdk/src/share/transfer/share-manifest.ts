@@ -255,7 +255,7 @@ export function storedFiles(stored: Uint8Array): FileStream | undefined {
 function storedParts(stored: Uint8Array): Uint8Array[] {
   const view = new DataView(stored.buffer, stored.byteOffset, stored.byteLength);
   const parts: Uint8Array[] = [];
-  for (let at = 0; at + 4 <= stored.byteLength; ) {
+  for (let at = 0; at + 4 <= stored.byteLength;) {
     const end = at + 4 + view.getUint32(at);
     if (end > stored.byteLength) break;
     parts.push(stored.subarray(at + 4, end));

@@ -170,7 +170,7 @@ class Takeover {
   /** Verifies what has arrived, and gives it to the engine. False once that is another file, or no more will come. */
   async #verify(): Promise<boolean> {
     const { copy } = this.#download;
-    for (const end = copy?.end ?? 0; copy && copy.start < end && !this.#verifier.isWrong; ) {
+    for (const end = copy?.end ?? 0; copy && copy.start < end && !this.#verifier.isWrong;) {
       if (copy.start !== this.#verifier.position) this.#verifier = this.#verifierFrom(copy.start);
       await this.#verifier.add(copy.take(BATCH_BYTES));
     }

@@ -19,7 +19,7 @@ const PAUSE_MS = second / 4;
  */
 export async function* readPlayed(url: string, { start, end }: ByteRange): AsyncGenerator<CachedBytes> {
   let slowReads = 0;
-  for (let offset = start; offset < end && slowReads < MAX_SLOW_READS; ) {
+  for (let offset = start; offset < end && slowReads < MAX_SLOW_READS;) {
     const partEnd = offset === start ? start + 1 : offset - (offset % PART_BYTES) + PART_BYTES;
     const part = await readPart(url, { start: offset, end: Math.min(end, partEnd) }).catch(() => undefined);
     if (!part) return;

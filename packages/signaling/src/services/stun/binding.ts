@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import { addressBytes } from "../../admission/client-address.ts";
 
 /*
@@ -48,7 +49,7 @@ export function decodeBindingRequest(bytes: Buffer): BindingRequest | undefined 
   let hasFingerprint = false;
   // Attributes behind a message integrity are ignored (§9).
   let isSigned = false;
-  for (let at = HEADER_BYTES; at < length; ) {
+  for (let at = HEADER_BYTES; at < length;) {
     const type = bytes.readUInt16BE(at);
     const valueBytes = bytes.readUInt16BE(at + 2);
     const end = at + 4 + padded(valueBytes);
@@ -131,15 +132,6 @@ function padded(bytes: number): number {
   return (bytes + 3) & ~3;
 }
 
-/** `zlib.crc32` is missing before Node 20.15. */
-const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte;
-  for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? 0xedb88320 ^ (crc >>> 1) : crc >>> 1;
-  return crc;
-});
-
 function fingerprintOf(bytes: Buffer): number {
-  let crc = ~0;
-  for (const byte of bytes) crc = (CRC_TABLE[(crc ^ byte) & 0xff] ?? 0) ^ (crc >>> 8);
-  return (~crc ^ FINGERPRINT_XOR) >>> 0;
+  return (crc32(bytes) ^ FINGERPRINT_XOR) >>> 0;
 }

@@ -1,4 +1,4 @@
-import * as crypto from "node:crypto";
+import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
 
 /** Approximate memory of an entry without its key and value. */
@@ -37,9 +37,7 @@ export class Caches {
 
 /** A short key for strings of any length, which nobody can make collide. It is also a valid file name. */
 export function keyFor(...parts: readonly (string | number | boolean | undefined)[]): string {
-  const text = JSON.stringify(parts);
-  // A request needs ten keys. `hash` is three times as fast, and missing before Node 20.12.
-  return crypto.hash?.("sha256", text) ?? crypto.createHash("sha256").update(text).digest("hex");
+  return hash("sha256", JSON.stringify(parts));
 }
 
 /** Concurrent calls with one key share the work. */

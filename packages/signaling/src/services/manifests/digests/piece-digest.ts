@@ -62,7 +62,7 @@ export class PieceDigest {
     if (this.#sizeBytes < SNIFFED_BYTES)
       this.#start = Buffer.concat([this.#start, chunk.subarray(0, SNIFFED_BYTES - this.#sizeBytes)]);
     this.#sizeBytes += chunk.byteLength;
-    for (let at = 0; at < chunk.byteLength; ) {
+    for (let at = 0; at < chunk.byteLength;) {
       const end = Math.min(chunk.byteLength, at + this.#pieceBytes - this.#filled);
       this.#piece.update(chunk.subarray(at, end));
       this.#filled += end - at;

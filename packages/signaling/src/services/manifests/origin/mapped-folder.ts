@@ -75,7 +75,7 @@ export class MappedFolder {
       if (sizeBytes > maxBytes) return failed("resource-too-large", `${name} exceeds ${maxBytes} bytes.`);
       const take = receive(sizeBytes);
       take(bytes);
-      for (let done = bytes.length; done < sizeBytes; ) {
+      for (let done = bytes.length; done < sizeBytes;) {
         const next = await this.#threads.call(
           this.#path,
           "read",

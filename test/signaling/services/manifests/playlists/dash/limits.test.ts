@@ -13,7 +13,7 @@ import { mpd, NUMBERED, period, readerStage } from "../../../../../support/signa
 fullTest(
   "hostile MPDs get a typed refusal and a long one is read, in 128 MB of heap and without further fetches",
   async () => {
-    const flags = ["--max-old-space-size=128", "--conditions=rivulet-source", "--import", "tsx"];
+    const flags = ["--max-old-space-size=128", "--conditions=rivulet-source"];
     const { stdout } = await promisify(execFile)(
       process.execPath,
       [...flags, "test/support/signaling/hostile-mpds.ts"],
@@ -74,7 +74,7 @@ test("Representations beyond manifestMaxRenditions are left out and reported, su
   assert.match(warnings.join(), /manifestMaxRenditions.*"text\/en"/);
 });
 
-test("a damaged index gives no segments or valid ranges, and never throws", () => {
+test("a damaged index gives no segments or valid ranges, and never throws", async () => {
   const after = (hex: string) =>
     fc.uint8Array({ maxLength: 80 }).map((rest) => Buffer.concat([Buffer.from(hex, "hex"), rest]));
   const indexes = fc.oneof(
@@ -83,7 +83,7 @@ test("a damaged index gives no segments or valid ranges, and never throws", () =
     after("1c53bb6bffbb"),
     after("1c53bb6bffbbffb38100b7fff1"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(indexes, after("18538067ff1549a96680"), (bytes, head) =>
       [...(readSidx(bytes, 0) ?? []), ...(readCues(bytes, head) ?? [])].every(
         (range) => Number.isSafeInteger(range.offset) && range.sizeBytes > 0,

@@ -67,7 +67,7 @@ interface EbmlElement {
 function* elements(bytes: Buffer): Generator<EbmlElement> {
   // The leading zeros of a variable-size integer give its width (RFC 8794 §4).
   const widthAt = (at: number) => Math.clz32(bytes.readUInt8(at)) - 23;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const sizeAt = at + widthAt(at);
     const width = widthAt(sizeAt);
     const offset = sizeAt + width;
