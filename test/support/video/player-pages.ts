@@ -13,9 +13,11 @@ const ENTRIES: Readonly<Record<Engine, string>> = {
   rivulet: "rivulet",
   p2pml: "p2p-media-loader",
 };
-/** P2P Media Loader's own builds for pages, which its README recommends. */
+const HLS_CORE = join(PACKAGES, "p2p-media-loader-core/dist/p2p-media-loader-core-hls.es.min.js");
+/** P2P Media Loader's own builds for pages with HLS, which its README recommends. */
 export const P2P_MEDIA_LOADER = {
-  "p2p-media-loader-core": join(PACKAGES, "p2p-media-loader-core/dist/p2p-media-loader-core.es.min.js"),
+  "p2p-media-loader-core": HLS_CORE,
+  "p2p-media-loader-core/hls": HLS_CORE,
   "p2p-media-loader-hlsjs": join(PACKAGES, "p2p-media-loader-hlsjs/dist/p2p-media-loader-hlsjs.es.min.js"),
 };
 

@@ -10,9 +10,6 @@ play({
   create: (Hls) => {
     const HlsWithPeers = HlsJsP2PEngine.injectMixin(Hls);
     const hls = new HlsWithPeers({
-      // hls.js's worker takes away the buffers that it is given, and P2P Media Loader's cache keeps the same ones: with the
-      // worker, viewers send each other empty segments, and freeze.
-      enableWorker: false,
       // Its defaults, except for the servers, which are public third-party ones.
       p2p: { core: { swarmId: swarm, announceTrackers: [tracker], rtcConfig: { iceServers: [] } } },
     });
