@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { get } from "node:https";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fetchThrough, openProxies, proxyFor } from "#sdk/platform/node/proxy.ts";
@@ -46,6 +48,20 @@ fullTest(
     assert.deepEqual(proxy.asked, [way, way]);
   },
 );
+
+test("a request through a proxy gets its socket after the TLS handshake", async (context) => {
+  const { certPath, keyPath } = makeCertificate(plant(context));
+  const tls = { tlsCert: certPath, tlsKey: keyPath };
+  const server = await startSignalingServer({ port: 0, ...tls }, { logger: SILENT_LOGGER });
+  const proxy = await startConnectProxy();
+  context.after(() => Promise.all([proxy.close(), server.close()]));
+  const url = new URL(`https://localhost:${server.port}/healthz`);
+  const agent = (await openProxies({ https_proxy: proxy.host }))(url);
+  const request = get(url, { agent, ca: readFileSync(certPath) });
+  const [socket] = await once(request, "socket");
+  assert.equal(socket.authorized, true);
+  assert.equal((await once(request, "response"))[0].resume().statusCode, 200);
+});
 
 fullTest(
   "a share's page is loaded through the proxy too, and no message shows the proxy's password",

@@ -3,7 +3,12 @@ import { type Agent, get, type IncomingMessage, type RequestOptions } from "node
 import { get as getSecurely } from "node:https";
 import { BlockList, isIP } from "node:net";
 import { Readable } from "node:stream";
+import { TLSSocket } from "node:tls";
+import type { HttpsProxyAgent } from "https-proxy-agent";
+import type { SocksProxyAgent } from "socks-proxy-agent";
+import { second } from "../../base/time.ts";
 import { badOption } from "../option-rules.ts";
+import { within } from "../timers.ts";
 
 /** The agent for a request to this URL; undefined for one that needs no proxy. */
 export type Connect = (url: URL) => Agent | undefined;
@@ -21,8 +26,23 @@ export async function openProxies(env: NodeJS.ProcessEnv = process.env): Promise
   return (url) => {
     const proxy = proxyFor(url, env);
     if (!proxy) return undefined;
-    return proxy.protocol.startsWith("socks") ? new SocksProxyAgent(proxy) : new HttpsProxyAgent(proxy);
+    const isSocks = proxy.protocol.startsWith("socks");
+    return afterHandshake(isSocks ? new SocksProxyAgent(proxy) : new HttpsProxyAgent(proxy));
   };
+}
+
+/** A request cannot be aborted until it has its socket. */
+const HANDSHAKE_WAIT_MS = 5 * second;
+
+/** Node.js refuses a socket with unread bytes, so a request would fail if the ServerHello arrived before it got its socket. */
+function afterHandshake(agent: HttpsProxyAgent<string> | SocksProxyAgent): Agent {
+  const connect = agent.connect.bind(agent);
+  agent.connect = async (request, options) => {
+    const socket = await connect(request, options);
+    if (socket instanceof TLSSocket) await within(HANDSHAKE_WAIT_MS, once(socket, "secureConnect"));
+    return socket;
+  };
+  return agent;
 }
 
 /** In the order in which curl reads them: the scheme's own variable first, and lower case before upper case. */
