@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
-import { pipeline } from "node:stream";
+import { pipeline } from "node:stream/promises";
 
 export interface LoggingProxy {
   readonly url: string;
@@ -18,7 +18,9 @@ export async function startLoggingProxy(upstream: string): Promise<LoggingProxy>
     const { url: path = "/", method, headers } = incoming;
     paths.push(new URL(path, upstream).pathname);
     const forwarded = request({ hostname, port, path, method, headers }, (response) =>
-      pipeline(response, outgoing.writeHead(response.statusCode ?? 502, response.headers), () => undefined),
+      pipeline(response, outgoing.writeHead(response.statusCode ?? 502, response.headers)).catch(() =>
+        response.destroy(),
+      ),
     );
     forwarded.on("error", () => outgoing.destroy()).end();
     outgoing.on("close", () => forwarded.destroy());

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, request as httpRequest } from "node:http";
 import type { AddressInfo } from "node:net";
-import { pipeline } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { forwardUpgrade } from "./device/forward-upgrade.ts";
 
 export interface OneSiteProxy {
@@ -22,7 +22,9 @@ export async function openOneSiteProxy(port: number, serverPort: number): Promis
   const proxy = createServer((request, response) => {
     const { method, url: path, headers } = request;
     const forwarded = httpRequest({ host: HOST, port: serverPort, method, path, headers }, (reply) =>
-      pipeline(reply, response.writeHead(reply.statusCode ?? 502, reply.headers), () => undefined),
+      pipeline(reply, response.writeHead(reply.statusCode ?? 502, reply.headers)).catch(() =>
+        reply.destroy(),
+      ),
     );
     request.pipe(forwarded).on("error", () => response.destroy());
   });

@@ -8,7 +8,7 @@ import {
 } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, isIPv6, type Socket } from "node:net";
-import { pipeline } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { RivuletError } from "../../../packages/sdk/src/base/errors.ts";
 import { RUN_PATH, SIGNAL_PATH } from "../../src/device/messages.ts";
 import { routeUpgrades } from "../upgrades.ts";
@@ -76,6 +76,6 @@ function forward({ url = "", headers }: IncomingMessage, response: ServerRespons
   }
   const passed = { "accept-encoding": headers["accept-encoding"] ?? "identity" };
   get({ host: "127.0.0.1", port, path, headers: passed }, (reply) => {
-    pipeline(reply, response.writeHead(reply.statusCode ?? 502, reply.headers), () => {});
+    pipeline(reply, response.writeHead(reply.statusCode ?? 502, reply.headers)).catch(() => reply.destroy());
   }).on("error", () => response.destroy());
 }
