@@ -64,6 +64,11 @@ async function shareWorkerCode() {
  * esbuild's `inject` would give every module a side effect.
  */
 const TO_BIGINT = 'var toBigInt = typeof BigInt === "function" ? BigInt : Number;\n';
+/** It also fills a table with `padStart`, which is missing before Chromium 57. */
+const HEX_TABLE = {
+  padded: '(_, i) => i.toString(16).padStart(2, "0")',
+  sliced: "(_, i) => (256 + i).toString(16).slice(1)",
+};
 
 /**
  * ES modules for users' bundlers, and for a page without one: the packages in `BUNDLED` are included, simple-peer on its
@@ -86,7 +91,8 @@ export async function buildModules(outDir) {
     await writeFile(parts[0], readFileSync(parts[0], "utf8").replace(/^import "\.\/chunks\/.*\n/gm, ""));
   for (const file of new Set(built.flatMap(({ parts }) => parts))) {
     const code = readFileSync(file, "utf8");
-    if (code.includes("toBigInt")) await writeFile(file, TO_BIGINT + code);
+    const prelude = code.includes("toBigInt") ? TO_BIGINT : "";
+    await writeFile(file, prelude + code.replace(HEX_TABLE.padded, HEX_TABLE.sliced));
   }
   return built;
 }
