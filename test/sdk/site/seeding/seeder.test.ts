@@ -38,6 +38,7 @@ function stage(
   const reads: CacheQuery[] = [];
   const found: [url: string, isCached: boolean][] = [];
   const counted = { wire: 0, decoded: 0 };
+  const countedUrls = new Set<string>();
   const seeder = new Seeder({
     quotaBytes,
     since: SINCE,
@@ -48,7 +49,8 @@ function stage(
         stored.set(url, (stored.get(url) ?? 0) + byteLength);
         return byteLength;
       },
-      used(_url, start, end, _from, wireBytes = 0) {
+      used(url, start, end, _from, wireBytes = 0) {
+        countedUrls.add(url);
         counted.wire += wireBytes;
         counted.decoded += end - start;
       },
@@ -91,7 +93,16 @@ function stage(
     for (const load of loads) seeder.report(load);
     return wait(0);
   };
-  return { seeder, report, wait, reads, found, counted, stored: (url = FILE) => stored.get(url) ?? 0 };
+  return {
+    seeder,
+    report,
+    wait,
+    reads,
+    found,
+    counted,
+    countedUrls,
+    stored: (url = FILE) => stored.get(url) ?? 0,
+  };
 }
 
 test("a loaded file is imported once, and each download counts by its size on the wire", async (t) => {
@@ -222,6 +233,13 @@ test("a search finds a file that is stored compressed only in the form that the 
   seeder.search();
   await wait(5);
   assert.deepEqual([stored(file), stored(decoded), counted.wire], [SIZE, 0, SIZE]);
+});
+
+test("the parts of a slow response count for the form that the origin sent", async (t) => {
+  const file = `${ORIGIN}/a.gz`;
+  const { report, countedUrls } = stage(t, {}, { listed: [file, `${file}/.decoded`] });
+  await report({ kind: "response", url: file, status: 0, wireBytes: 9, encodedBytes: 9, decodedBytes: 9 });
+  assert.deepEqual([...countedUrls], [file]);
 });
 
 test("a search seeds nothing on a site that sends credentials for listed files", async (t) => {

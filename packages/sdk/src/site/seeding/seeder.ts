@@ -106,9 +106,8 @@ export class Seeder {
 
   #fileOf(load: Load): ListedLoad | undefined {
     const stored = this.#file(load.url);
-    const isAsStored =
-      load.kind === "range" || (load.kind === "response" && load.decodedBytes === stored?.sizeBytes);
-    const decoded = stored && !isAsStored ? this.#file(decodedUrl(load.url)) : undefined;
+    const decoded =
+      stored && !isAsStored(load, stored.sizeBytes) ? this.#file(decodedUrl(load.url)) : undefined;
     if (stored && load.kind === "request" && load.isPersonal) stored.isPersonal = true;
     const file = decoded ?? stored;
     if (file || load.kind !== "response" || load.destination !== "document") return file;
@@ -293,4 +292,13 @@ export class Seeder {
     const [ms, ...rest] = waitsMs;
     if (ms !== undefined) this.#after(name, ms, () => attempt() && this.#retry(name, attempt, rest));
   }
+}
+
+/** Whether the origin has sent a file without a Content-Encoding. */
+function isAsStored(load: Load, storedBytes: number): boolean {
+  if (load.kind !== "response") return load.kind === "range";
+  const { status, encodedBytes, decodedBytes } = load;
+  // The Service Worker reports a slow response in parts, without a status.
+  const isPlainPart = status === 0 && decodedBytes > 0 && decodedBytes === encodedBytes;
+  return isPlainPart || decodedBytes === storedBytes;
 }
