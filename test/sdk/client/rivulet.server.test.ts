@@ -9,6 +9,8 @@ for (const [entry, { Rivulet }] of Object.entries({ whole, lazy })) {
     const origin = await startTestOrigin({ files: new Map([["/a.txt", Buffer.from("text")]]) });
     t.after(() => origin.close());
     const printed = t.mock.method(console, "error");
+    // Node.js prints a warning at its first use.
+    const storage = t.mock.getter(globalThis, "localStorage", () => undefined);
     for (const manifest of ["/rivulet.json", `${origin.url}/rivulet.json`]) {
       const rivulet = new Rivulet({ signal: origin.url.replace("http", "ws"), manifest });
       rivulet.prefetch("/next.html");
@@ -17,7 +19,7 @@ for (const [entry, { Rivulet }] of Object.entries({ whole, lazy })) {
       assert.equal(rivulet.state, "origin-only");
     }
     assert.equal(origin.log.requests("/rivulet.json").length, 0);
-    assert.equal(printed.mock.callCount(), 0);
+    assert.deepEqual([printed.mock.callCount(), storage.mock.callCount()], [0, 0]);
   });
 
   test(`${entry}: it is quiet on a server that defines DOM classes too, as Angular's does`, async (t) => {

@@ -43,5 +43,6 @@ export class DebugLog {
 }
 
 export function debugSetting(option: unknown): unknown {
-  return option || attempt(() => localStorage.getItem(STORAGE_KEY));
+  // Node.js has a global `localStorage` too, which prints a warning.
+  return option || attempt(() => window.localStorage.getItem(STORAGE_KEY));
 }
