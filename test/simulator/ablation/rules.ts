@@ -205,9 +205,9 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "small-rush",
     ],
     "connect-first": [SEGMENT_DEADLINE, "«segment.count < JOINING_SEGMENTS»", "false", "rush"],
-    "large-audience-waits": [SEGMENT_DEADLINE, 'Ms: «audience.size === "small"»', "true", "dense-rush"],
+    "large-audience-waits": [SEGMENT_DEADLINE, 'Ms: «audience.size === "small"»', "true", "small-rush"],
     "no-floor-in-rush": [SEGMENT_DEADLINE, "«watchedMs < RUSH_MS»", "false", "dense-rush"],
-    "await-expecting": [SEGMENT_DEADLINE, "«MAX_TURNS_MS»,", "0", "dense-rush"],
+    "await-expecting": [SEGMENT_DEADLINE, "«MAX_TURNS_MS»,", "0", "low-latency"],
     "buffer-before-engine": ["../client/deadlines.ts", "return «ENGINE_MARGIN» *", "0", "event"],
   },
   BandwidthEstimate: {
