@@ -10,7 +10,9 @@ for (const [entry, { Rivulet }] of Object.entries({ whole, lazy })) {
     t.after(() => origin.close());
     const printed = t.mock.method(console, "error");
     // Node.js prints a warning at its first use.
-    const storage = t.mock.getter(globalThis, "localStorage", () => undefined);
+    const storage = t.mock.fn();
+    Object.defineProperty(globalThis, "localStorage", { get: storage, configurable: true });
+    t.after(() => Reflect.deleteProperty(globalThis, "localStorage"));
     for (const manifest of ["/rivulet.json", `${origin.url}/rivulet.json`]) {
       const rivulet = new Rivulet({ signal: origin.url.replace("http", "ws"), manifest });
       rivulet.prefetch("/next.html");
