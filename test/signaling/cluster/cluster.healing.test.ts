@@ -24,6 +24,25 @@ test("a peer that two processes had is asked for once more when the one that cou
   assert.deepEqual(said?.[1].type === "news" && said[1].puts, [{ peer: "ann", entry: {}, isNews: false }]);
 });
 
+test("a lost request to repeat a member is sent again at each comparison, until the member is published", () => {
+  const stage = new ClusterStage();
+  const bob = { peer: "bob", entry: {}, isNews: false };
+  stage.swarms.join(SWARM, "ann");
+  stage.swarms.join(SWARM, "bob");
+  stage.connectOther();
+  stage.receive({ type: "snapshot", version: 1, part: 0, parts: 1, puts: [bob] });
+  stage.swarms.leave(SWARM, "bob");
+  const requests = () => stage.flush().filter(([, { type }]) => type === "again");
+  const request = [TO_OTHER, { type: "again", members: [[SWARM, "bob"]] }];
+  assert.deepEqual(requests(), [request]);
+  stage.cluster.tick();
+  assert.deepEqual(requests(), [request]);
+  stage.receive({ type: "news", base: 1, version: 2, puts: [bob], gone: [] });
+  stage.cluster.tick();
+  assert.deepEqual(requests(), []);
+  assert.deepEqual(stage.members(), ["ann", "bob"]);
+});
+
 test("a process compares its copies with a process that is new or was disconnected, and reports differences", () => {
   const stage = new ClusterStage();
   stage.swarms.join(SWARM, "ann");

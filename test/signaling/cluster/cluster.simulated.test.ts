@@ -89,7 +89,7 @@ function simulate(seed: number, weather: SimBus["weather"]): void {
   story.assertAgreed();
 }
 
-for (const seed of seedsOf({ quick: 3, full: 12 })) {
+for (const seed of seedsOf({ pinned: [365295449], quick: 3, full: 12 })) {
   test(`on a bus that keeps the order, all processes agree in the end: seed ${seed}`, () => {
     simulate(seed, { loss: 0, disorder: 0 });
   });

@@ -306,8 +306,12 @@ export class Cluster implements ClusterPort {
    */
   #requestRepeat(swarm: string, peer: string): void {
     if (!swarm.startsWith(SWARM_PREFIX.rivulet)) return;
-    for (const { id, swarms } of this.#processes.values())
-      if (swarms.get(swarm)?.peers.has(peer)) ensure(this.#repeats, id, () => []).push([swarm, peer]);
+    for (const { id, swarms } of this.#processes.values()) {
+      const remote = swarms.get(swarm);
+      if (!remote?.peers.has(peer)) continue;
+      remote.awaited.add(peer);
+      ensure(this.#repeats, id, () => []).push([swarm, peer]);
+    }
   }
 
   #repeat(members: readonly SwarmMember[], now: number): void {
@@ -334,6 +338,9 @@ export class Cluster implements ClusterPort {
     const versions = [...swarms].map((swarm) => [swarm, process.swarms.get(swarm)?.version ?? 0] as const);
     for (const some of chunks(versions, MAX_LISTED_SWARMS))
       this.#send(this.#channels.process(process.id), { type: "check", rooms: some });
+    // No version shows that a request to repeat a member was lost.
+    for (const [swarm] of versions)
+      for (const peer of process.swarms.get(swarm)?.awaited ?? []) this.#requestRepeat(swarm, peer);
   }
 
   #sendVersions(process: RemoteProcess, swarms: readonly string[]): void {

@@ -67,6 +67,8 @@ interface PartialSnapshot {
  * that a late message brings nobody back.
  */
 export class RemoteSwarm {
+  /** Members that the process was asked to publish again, until a message names them. */
+  readonly awaited = new Set<string>();
   readonly #peers = new Set<string>();
   #version = 0;
   #partial: PartialSnapshot | undefined;
@@ -109,7 +111,7 @@ export class RemoteSwarm {
   /** Removes all members as of this version, and returns them. */
   empty(version: number): readonly string[] {
     const gone = [...this.#peers];
-    this.#peers.clear();
+    this.#apply([], gone);
     this.#reach(version);
     return gone;
   }
@@ -117,6 +119,9 @@ export class RemoteSwarm {
   #apply(puts: readonly Put[], gone: readonly string[]): void {
     for (const peer of gone) this.#peers.delete(peer);
     for (const { peer } of puts) this.#peers.add(peer);
+    if (this.awaited.size === 0) return;
+    for (const peer of gone) this.awaited.delete(peer);
+    for (const { peer } of puts) this.awaited.delete(peer);
   }
 
   #reach(version: number): void {
