@@ -109,7 +109,7 @@ async function play(
     history.push(`${n}:${faults.indexOf(fault)}`);
     void Promise.resolve(fault(n)).then(() => (isDone = true));
     // Its own requests may be stuck behind each other.
-    await until(() => isDone || service.load().fetchesWaiting > 0);
+    await until(() => isDone || service.load().fetchesWaiting + service.load().readsWaiting > 0);
   };
   const got: unknown[] = [];
   for (let n = 0; n < SEGMENTS; n++) {

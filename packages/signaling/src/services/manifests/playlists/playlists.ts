@@ -32,6 +32,11 @@ export class PlaylistReader {
     this.#slots = new OriginSlots({ concurrent, queued });
   }
 
+  /** How many calls of `use` wait for a slot. */
+  get waiting(): number {
+    return this.#slots.all.reduce((sum, { waiting }) => sum + waiting, 0);
+  }
+
   /** Opens a multivariant playlist, a media playlist or an MPD. The result of `work` must not keep it in memory. */
   async use<Result>(
     url: URL,
