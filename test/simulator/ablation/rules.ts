@@ -195,7 +195,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "collision-backoff": ["handlers/segments.ts", "next() * «MAX_BACKOFF_MS»", "0", "few-parts"],
     "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
     "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "starved-event"],
-    "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "large-traces"],
+    "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "tight-links"],
     "join-with-buffer": [SEGMENT_DEADLINE, "«dueInMs > MIN_JOINING_BUFFER_MS»", "true", "short-evening"],
     "spare-full-origin": [SEGMENT_DEADLINE, "if («isOriginBehind»)", "false", "event"],
     "peers-before-full-origin": [

@@ -4,7 +4,7 @@ import { type EventSettings, eventWorld, FULL_ORIGIN_KBIT } from "../audience/ev
 import { mean, measure } from "../audience/measure.ts";
 import { Show } from "../audience/show.ts";
 import { addSpell } from "../audience/spell.ts";
-import { runTraces } from "../audience/traces-world.ts";
+import { runTraces, type TracesRun } from "../audience/traces-world.ts";
 import {
   type AudienceWorld,
   type ProgrammeName,
@@ -44,8 +44,8 @@ export const VIDEO_TRIALS = {
     const { programme } = audience("low-latency", seed, { settings: { kbit: [1500] } });
     return live({ ...audience("live", seed, { world: "few", viewers: 4, settings: {} }), programme });
   },
-  "live-traces": (seed) => burstyLinks(seed, 6),
-  "large-traces": (seed) => burstyLinks(seed, 18),
+  "live-traces": (seed) => onTraces({ seed, viewers: 6 }, { links: "bursty", seconds: 60 }),
+  "tight-links": tightLinks,
   evening: (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true })),
   "short-evening": (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true }, { segmentSeconds: 2 })),
   "lossy-cdn": (seed) => event(seed, 6, { homes: "continent", originMbit: HD_CDN.originMbit }),
@@ -119,10 +119,16 @@ function spellEvent(seed: number): Costs {
   return live({ ...plan, span: { ...plan.span, fromMs: 90 * second } }, show);
 }
 
-function burstyLinks(seed: number, viewers: number): Costs {
-  const { stalledSeconds, kbit, offload } = runTraces(
-    { seed, viewers, hasPeers: true },
-    { links: "bursty", seconds: 60 },
+/** A large audience whose downlinks have just the headroom for peers, and now and then less than half of that. */
+function tightLinks(seed: number): Costs {
+  const seconds = 80;
+  const traces = [11, 13, 17, 19].map((period) =>
+    Array.from({ length: seconds }, (_, at) => (at % period < period - 4 ? 1700 : 700)),
   );
+  return onTraces({ seed, viewers: 24, steadyShare: 0.15 }, { traces, kbit: [200, 600], seconds });
+}
+
+function onTraces(run: Omit<TracesRun, "hasPeers">, settings: EventSettings): Costs {
+  const { stalledSeconds, kbit, offload } = runTraces({ ...run, hasPeers: true }, settings);
   return { stalledSeconds, msPerMbit: 1e6 / kbit, originShare: 1 - offload };
 }

@@ -12,7 +12,7 @@ import type { Visit } from "./viewers.ts";
 const STEADY_SHARE = 1 / 3;
 const APART_MS = 1.5 * second;
 
-interface TracesRun {
+export interface TracesRun {
   readonly seed: number;
   readonly viewers: number;
   readonly hasPeers: boolean;
