@@ -54,7 +54,7 @@ export const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   nat: bench("nat"),
   nativeHls: bench("native-hls"),
   noSignaling: bench("no-signaling"),
-  players: bench("players"),
+  players: bench("players --rounds 1"),
   poison: bench("poison --cases bits --runs 1"),
 
   largeCatalogueWatched: sim(`catalogue --peers 1000 --seconds 60 ${SEEDS_WATCHED}`, 1),
