@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { basename } from "node:path";
 import { test } from "node:test";
 import { figuresOf, ofSeeds } from "#bench/results/data.ts";
-import { fill } from "#bench/results/pages.ts";
+import { MEASUREMENTS } from "#bench/results/measurements.ts";
+import { fill, TEMPLATES } from "#bench/results/pages.ts";
 import { saturationOf } from "#bench/results/saturation.ts";
 import { cpuUseOf } from "#bench/support/cpu-watch.ts";
+import { filesMatching, read } from "../docs/pages.ts";
 
 const result = {
   version: "1.0.0",
@@ -56,4 +59,16 @@ test("a run is saturated if one round filled all cores for long, or if other pro
   assert.equal(saturationOf(rounds(0.2), 0.05), undefined);
   assert.equal(saturationOf(rounds(0.25), 0), "All cores were full for 25 % of a round of live.");
   assert.equal(saturationOf(rounds(0), 0.06), "Other programs took 6 % of the CPU time.");
+});
+
+test("each benchmark has a measurement, and a template shows each measurement", () => {
+  const benchmarks = filesMatching(":(glob)bench/*.ts").map((file) => basename(file, ".ts"));
+  const measured = Object.values(MEASUREMENTS).flatMap(({ script, args }) =>
+    script === "bench" ? args.split(" ", 1) : [],
+  );
+  assert.deepEqual(new Set(measured), new Set(benchmarks));
+  const placeholders = filesMatching(TEMPLATES).flatMap(
+    (file) => read(file).match(/(?<=\{\{)\w+(?=\.)/g) ?? [],
+  );
+  assert.deepEqual(new Set(placeholders), new Set(Object.keys(MEASUREMENTS)));
 });
