@@ -13,10 +13,10 @@ export function rivulet({ joinRoom }: { joinRoom(link: string, options: RoomOpti
 }
 
 interface TrysteroRoom {
-  onPeerJoin(peerId: string): void;
+  onPeerJoin(handler: (about: { peerId: string }) => void): void;
   makeAction(name: string): {
     send(value: Payload, options: { target: string | undefined }): void;
-    onMessage(value: Payload, about: { peerId: string }): void;
+    onMessage(handler: (value: Payload, about: { peerId: string }) => void): void;
   };
 }
 
@@ -49,8 +49,8 @@ export function trystero({ createTopicStrategy }: Trystero): Join {
     const relayConfig = { urls: [`ws://127.0.0.1:${port}`] };
     const room = joinRoom({ appId: "bench", relayConfig, rtcConfig: { iceServers: [] } }, name);
     const action = room.makeAction("bench");
-    action.onMessage = (value, { peerId }) => onMessage(value, peerId);
-    room.onPeerJoin = onMember;
+    action.onMessage((value, { peerId }) => onMessage(value, peerId));
+    room.onPeerJoin(({ peerId }) => onMember(peerId));
     return (value, target) => action.send(value, { target });
   };
 }
