@@ -27,8 +27,8 @@ const SEGMENT_SECONDS = 4;
 const RENDITION = { name: "main", width: 1024, height: 576, videoBitsPerSecond: 4_000_000 };
 /** For the first playlist, and for the time in which the viewers join. */
 const EXTRA_SEGMENTS = LIVE.windowSegments + 10;
-/** Such a video is not drawn, and limits no sharing. */
-const OFFSCREEN = "position: fixed; top: 100%";
+/** Such a video is not drawn, and limits no sharing. One that touches the viewport's edge still intersects it. */
+const OFFSCREEN = "position: fixed; top: 200%";
 const MEMORY_SAMPLES = 10;
 /** Buffers and caches fill during the first samples. */
 const FILLING_SAMPLES = 2;
