@@ -29,7 +29,7 @@ import { medianAndRange, metric, printTable, rounded } from "./support/results.t
 type Round = (stage: InternetStage) => Promise<Measurements>;
 
 const options = readArguments(() => internetOptions(process.argv.slice(2)), USAGE);
-const { scenarios, profileName, world, cdn, runs, frame, only, durationMs } = options;
+const { scenarios, profileName, world, cdn, runs, frame, throttle, only, durationMs } = options;
 const { withPlain, withService, withP2pml } = options;
 
 /** What a scenario runs, by its name in the results. */
@@ -80,8 +80,8 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
   },
   channel: { channel: channelRound },
   weak: {
-    tv: (stage) => tvRound(stage, "mapped", durationMs),
-    plainTv: (stage) => tvRound(stage, "plain", durationMs),
+    tv: (stage) => tvRound(stage, "mapped", throttle, durationMs),
+    plainTv: (stage) => tvRound(stage, "plain", throttle, durationMs),
     weak: (stage) => weakRound(stage, "mapped", frame),
     plainWeak: (stage) => weakRound(stage, "plain", frame),
   },

@@ -43,6 +43,7 @@ export const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   room: bench("room --rounds 5"),
   lowLatency: bench("internet low-latency --only mappedLowLatency,plainLowLatency --runs 1"),
   tv: bench("internet weak --only tv,plainTv --seconds 150 --runs 1"),
+  fasterTv: bench("internet weak --only tv,plainTv --throttle 3 --seconds 150 --runs 1"),
   weak: bench("internet weak --only weak,plainWeak --up 100 --down 100 --runs 2"),
   sites: bench("sites --scenario default"),
   abr: bench("abr --runs 3"),

@@ -36,6 +36,8 @@ export interface InternetOptions {
   readonly runs: number;
   /** The size of the video in `weak`. */
   readonly frame: Frame;
+  /** The CPU throttling rate of the TV in `weak`. */
+  readonly throttle: number;
   /** The rounds to run, by their names in the results; undefined: all. */
   readonly only: readonly string[] | undefined;
   /** Whether video is also played without Rivulet. */
@@ -60,6 +62,7 @@ Options:
   --only NAME,…   run only the rounds of these names, such as officeSeeder
   --cdn NAME      the host of video and of first-visit's files: other, or the same as the page's (other)
   --frame WxH     weak: the size of the video on one core (1920x1080)
+  --throttle N    weak: the CPU throttling rate of the TV's main thread (6)
   --plain         vod and live: also play without Rivulet
   --service       vod, live and office: also play with the manifest service, and no manifest
   --p2pml         vod and live: also play with P2P Media Loader
@@ -85,6 +88,7 @@ export function internetOptions(args: readonly string[]): InternetOptions {
       only: { type: "string" },
       cdn: { type: "string", default: "other" },
       frame: { type: "string", default: "1920x1080" },
+      throttle: { type: "string", default: "6" },
       plain: { type: "boolean", default: false },
       service: { type: "boolean", default: false },
       p2pml: { type: "boolean", default: false },
@@ -117,6 +121,7 @@ export function internetOptions(args: readonly string[]): InternetOptions {
     cdn: oneOf(values.cdn, CDNS),
     runs: positiveInteger(values.runs),
     frame: frameOf(values.frame),
+    throttle: positiveInteger(values.throttle),
     only: values.only?.split(","),
     withPlain: values.plain,
     withService: values.service,

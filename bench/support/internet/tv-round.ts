@@ -19,7 +19,6 @@ import { type InternetStage, type Measurements, PAGE_HEAD, SETTLE_MS } from "./s
 import { assertPlayed, LIVE } from "./video-rounds.ts";
 import { Visitor } from "./visitor.ts";
 
-const SLOWDOWN = 6;
 /** The two that only download need more than the first one's uplink leaves, so the TV has to upload. */
 const PEERS = ["desktop", "phone", "phone"];
 const SEGMENT_SECONDS = 4;
@@ -45,6 +44,7 @@ interface MemorySample {
 export async function tvRound(
   { site, network }: InternetStage,
   player: "mapped" | "plain",
+  throttle: number,
   durationMs = 300_000,
 ): Promise<Measurements> {
   const media = await openMedia({
@@ -85,7 +85,7 @@ export async function tvRound(
   await channel.start();
   for (const { tab, path } of peers) await Promise.all([tab.visit(path), pause(staggerMs)]);
 
-  await page.emulateCPUThrottling(SLOWDOWN);
+  await page.emulateCPUThrottling(throttle);
   await page.goto(`${SITE_URL}${folder}-tv.html`);
   const joinedAt = channel.published.length;
   const memory = await sampleMemory(tv, durationMs);
