@@ -72,7 +72,8 @@ async function play(stage: CdnStage, name: Name): Promise<{ bytes: number; reque
   }, { once: true });
   ${code}
 </script>`);
-  await waitFor(() => page.$eval("video", ({ ended }) => ended), {
+  // dash.js may pause half a second before the end (`seekDurationBackoff`), so `ended` can stay false.
+  await waitFor(() => page.$eval("video", ({ currentTime, duration }) => currentTime > duration - 1), {
     seconds: 120,
     otherwise: `${name} did not play to the end`,
   });
