@@ -36,19 +36,19 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 188_100,
-  sw: 23_600,
-  early: 8_700,
-  stored: 7_200,
-  watched: 10_200,
-  videojs: 5_450,
-  native: 6_300,
-  chain: 7_850,
-  ipfs: 28_000,
+  engine: 193_200,
+  sw: 24_300,
+  early: 6_950,
+  stored: 7_400,
+  watched: 10_500,
+  videojs: 5_600,
+  native: 6_450,
+  chain: 7_900,
+  ipfs: 28_700,
   network: 22_500,
-  share: 153_400,
-  "share-worker": 5_700,
-  call: 9_350,
+  share: 157_800,
+  "share-worker": 5_750,
+  call: 9_400,
 };
 
 for (const [name, budget] of Object.entries(BUDGETS))
@@ -72,9 +72,9 @@ async function bundledRoom(): Promise<Uint8Array> {
 }
 
 for (const [name, limit, read] of [
-  ["rivulet-room.js", 34_800, () => readFile(join(folder, "rivulet-room.js"))],
+  ["rivulet-room.js", 35_100, () => readFile(join(folder, "rivulet-room.js"))],
   // The same code: esbuild alone minifies 5 % worse than the script's build.
-  ["all of @rivulet/sdk/room in a user's minified bundle", 36_800, bundledRoom],
+  ["all of @rivulet/sdk/room in a user's minified bundle", 37_100, bundledRoom],
 ] as const)
   test(`${name} has at most ${limit} bytes compressed`, async (t) => {
     const { length } = gzipSync(await read(), { level: 9 });

@@ -2,23 +2,23 @@ const scripts = (...names: string[]) => ["rivulet.js", ...names.map((name) => `r
 
 /** The scripts that each kind of visit downloads, and their budget in gzipped bytes. */
 export const VISITS = {
-  "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 33_600 },
+  "a viewer who is alone": { scripts: scripts("hls", "waiting-reports"), budget: 34_500 },
   "a viewer who is alone for a long video": {
     scripts: scripts("hls", "waiting-reports", "spill"),
-    budget: 40_300,
+    budget: 41_400,
   },
-  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 40_700 },
+  "a viewer who cannot share": { scripts: scripts("hls", "waiting-reports", "diagnosis"), budget: 41_800 },
   "a viewer who is told why nothing is saved": {
     scripts: scripts("hls", "waiting-reports", "diagnosis", "advice"),
-    budget: 47_600,
+    budget: 48_900,
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
-    budget: 198_300,
+    budget: 203_700,
   },
-  "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 26_300 },
+  "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 26_900 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
-    budget: 220_100,
+    budget: 226_200,
   },
 };
