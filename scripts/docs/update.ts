@@ -1,6 +1,7 @@
 // npm run docs
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { writeResultPages } from "../../bench/results/pages.ts";
 import { root } from "../root.mjs";
 import { FOLDER, referencePages, WRITTEN_PAGES } from "./reference.ts";
 
@@ -8,3 +9,4 @@ const pages = await referencePages();
 for (const name of readdirSync(join(root, FOLDER)))
   if (!WRITTEN_PAGES.includes(`${FOLDER}/${name}`)) rmSync(join(root, FOLDER, name));
 for (const [file, text] of pages) writeFileSync(join(root, file), text);
+writeResultPages();
