@@ -8,11 +8,11 @@ import type { Goal } from "../tool/goal.ts";
 import type { Metric } from "../tool/scenario.ts";
 import type { GoalWorld } from "./goal-world.ts";
 
-const SEEDS = [1, 2, 3, 4, 5, 6];
 const RECOVERY_MS = 20 * second;
 const MEASURED_MS = 40 * second;
 
 interface Trial {
+  readonly seeds: number;
   readonly during: Span;
   readonly kinds: readonly Spell["kind"][];
   readonly goals: Readonly<Record<"lostOffload" | "bitRate" | "stalls", Goal>>;
@@ -20,11 +20,11 @@ interface Trial {
 }
 
 /** Means over the seeds, beside those without a spell. */
-function spellMetrics({ during, kinds, goals, planOf }: Trial): Metric[] {
+function spellMetrics({ seeds, during, kinds, goals, planOf }: Trial): Metric[] {
   const fromMs = during.untilMs + RECOVERY_MS;
   const span = { fromMs, untilMs: fromMs + MEASURED_MS };
   const run = (kind?: Spell["kind"]) => {
-    const results = SEEDS.map((seed) => {
+    const results = Array.from({ length: seeds }, (_, at) => at + 1).map((seed) => {
       const show = new Show(planOf(seed, span.untilMs / second));
       if (kind) addSpell(show, { ...during, kind }, seed);
       return measure(show, span);
@@ -77,9 +77,11 @@ export const SPELL_GOALS: readonly GoalWorld[] = [
   {
     name: "spell",
     about: "the five viewers of evening, after 30 s of slow peers or starved pages",
-    cpuSeconds: 60,
+    cpuSeconds: 240,
     run: () =>
       spellMetrics({
+        // The mean of six varies by more than the goals allow.
+        seeds: 24,
         during: { fromMs: 20 * second, untilMs: 50 * second },
         kinds: ["slow-peers", "starved", "starved-hd"],
         goals: { lostOffload: "≤ 0.05", bitRate: "≥ 0.99", stalls: "≤ 0.7" },
@@ -92,6 +94,7 @@ export const SPELL_GOALS: readonly GoalWorld[] = [
     cpuSeconds: 70,
     run: () =>
       spellMetrics({
+        seeds: 6,
         during: { fromMs: 50 * second, untilMs: 70 * second },
         kinds: ["slow-peers", "starved"],
         goals: { lostOffload: "≤ 0.17", bitRate: "≥ 0.7", stalls: "≤ 5" },
