@@ -24,7 +24,8 @@ function spellMetrics({ seeds, during, kinds, goals, planOf }: Trial): Metric[] 
   const fromMs = during.untilMs + RECOVERY_MS;
   const span = { fromMs, untilMs: fromMs + MEASURED_MS };
   const run = (kind?: Spell["kind"]) => {
-    const results = Array.from({ length: seeds }, (_, at) => at + 1).map((seed) => {
+    const results = Array.from({ length: seeds }, (_, at) => {
+      const seed = at + 1;
       const show = new Show(planOf(seed, span.untilMs / second));
       if (kind) addSpell(show, { ...during, kind }, seed);
       return measure(show, span);
@@ -80,7 +81,7 @@ export const SPELL_GOALS: readonly GoalWorld[] = [
     cpuSeconds: 240,
     run: () =>
       spellMetrics({
-        // The mean of six varies by more than the goals allow.
+        // A mean of few seeds varies by more than the goals allow.
         seeds: 24,
         during: { fromMs: 20 * second, untilMs: 50 * second },
         kinds: ["slow-peers", "starved", "starved-hd"],
