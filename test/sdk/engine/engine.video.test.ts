@@ -92,6 +92,29 @@ test("a viewer announces its track, and dials four sources although it has enoug
   assert.ok(dials.every(({ peer }) => listed.some((one) => one.peer === peer)));
 });
 
+test("in a large audience, connections wait for the first segment, but not for a slow origin or a later segment", () => {
+  const starting = (members: number) => {
+    const stage = viewer();
+    const [fetch] = of(requests(stage, 0, { firstByteMs: OVERDUE_MS }), "fetch-origin");
+    const effects = [
+      ...lists(stage, sources(100, 4), members),
+      ...stage.input({ type: "offered", peer: A, content }),
+    ];
+    const counts = (["dial", "accept"] as const).map((type) => of(effects, type).length);
+    return { stage, fetch: fetch?.fetch ?? 0, counts };
+  };
+  assert.deepEqual(starting(6).counts, [4, 1]);
+  const quick = starting(1000);
+  assert.deepEqual(quick.counts, [0, 0]);
+  quick.stage.originBrings(quick.fetch, [0, 1, 2, 3], VIDEO);
+  assert.equal(of(requests(quick.stage, 1), "dial").length, 4);
+  const slow = starting(1000).stage;
+  assert.deepEqual(of(slow.wait(2400), "dial"), []);
+  assert.equal(of(slow.wait(100), "dial").length, 4);
+  requests(slow, 1, { firstByteMs: OVERDUE_MS });
+  assert.equal(of(slow.input({ type: "offered", peer: A, content }), "accept").length, 1);
+});
+
 test("a viewer without sources asks ever more rarely, and not at all if it knows everybody", () => {
   const announces = (members: number) => {
     const stage = viewer(A);

@@ -353,6 +353,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "0",
       "idle-visitors",
     ],
+    "first-segment-first": ["handlers/segments.ts", "open) && «hasLateSegment(open, now)»", "false", "first-frame"],
     "quick-redial": [
       "swarm/membership.ts",
       "«lost» ? FIRST_BACKOFF_MS",

@@ -34,6 +34,10 @@ export const VIDEO_TRIALS = {
     return { copies, stalls };
   },
   "vod-audience": (seed, scale) => watch(audience("vod", seed, { viewers: 20 * scale })),
+  "first-frame": (seed) => {
+    const show = new Show(audience("vod", seed, { viewers: 300 }));
+    return { startMs: mean(measure(show, { fromMs: 0, untilMs: 11 * second }).startsMs) };
+  },
   "long-vod": (seed) => watch(audience("vod", seed, { measuredMs: 80 * second })),
   "live-audience": (seed, scale) => watch(audience("live", seed, { viewers: 20 * scale })),
   "strict-nat": (seed) => watch(audience("live", seed, { viewers: 30, pairs: 0.3 })),

@@ -5,6 +5,7 @@ import { leaveMeetingSwarms, meetingWakeAt, reportCompany } from "./handlers/mee
 import { expireOriginSpeed } from "./handlers/origin-speed.ts";
 import { deliver, interestTimeoutAt, planContent } from "./handlers/planning.ts";
 import { updateQueries } from "./handlers/queries.ts";
+import { startupEndsAt } from "./handlers/segments.ts";
 import { sendDueChanges } from "./handlers/sharing.ts";
 import { dialCandidates, endDialRounds, endOverdueDials } from "./handlers/signaling.ts";
 import { suggestPieces } from "./handlers/suggestions.ts";
@@ -59,6 +60,7 @@ function maintainSwarm(state: EngineState, isRoutine: boolean): void {
     state.probe.wakeAt,
     fileSwarmsWakeAt(state),
     meetingWakeAt(state),
+    startupEndsAt(state) ?? Number.POSITIVE_INFINITY,
     changesAt,
     idleAt,
   );

@@ -8,7 +8,7 @@ import { type EngineState, type OpenContent, send } from "../state.ts";
 import { blockOf, blocksOf } from "../transfer/expected-blocks.ts";
 import type { OriginRun } from "../transfer/origin-runs.ts";
 import { blockTurnsMs, isRush } from "../transfer/segment-deadline.ts";
-import { audienceOf, liveAudienceSize } from "./audience.ts";
+import { audienceOf, isLargeAudience, liveAudienceSize } from "./audience.ts";
 import { isFollower, isSource, SOURCE_MS } from "./sources.ts";
 
 /* Which peers get a video's segments before us, and which blocks are on their way. */
@@ -17,7 +17,9 @@ import { isFollower, isSource, SOURCE_MS } from "./sources.ts";
 export function onSegmentWanted(state: EngineState, open: OpenContent, want: Want): void {
   const { now } = state;
   const { geometry, expected } = open.transfer;
+  const { firstByteMs, minBytesPerSecond } = want.deadline;
   open.firstSegmentAt ??= now;
+  open.lateAt = now + firstByteMs + ((want.end - want.start) * second) / minBytesPerSecond;
   const run = geometry.piecesIn(want.resource, want.start, want.end);
   for (const peer of state.peers.values()) {
     if (peer.refuses(now)) continue;
@@ -141,6 +143,28 @@ export function onSegmentFallback(state: EngineState, open: OpenContent, run: Or
     const hasPromised = promisedBy?.has(peer.id) || isFetching || (takenOver && peer.wants(content, needed));
     if (hasPromised && peer.mayPromise(now)) peer.promises.broke(waited.since, now);
   }
+}
+
+function hasLateSegment({ transfer, lateAt }: OpenContent, now: number): boolean {
+  return transfer.wants.playing && lateAt !== undefined && now >= lateAt;
+}
+
+/** If the first segment takes longer, the origin may be at fault, and peers are needed. */
+const STARTUP_MS = 2.5 * second;
+
+/**
+ * Until when new connections wait for the origin's first segment, if they do: on a slow link the opening frames of a
+ * dozen peers would delay it by a third. Only a large audience has that many, and others to dial after a refusal.
+ */
+export function startupEndsAt(state: EngineState): number | undefined {
+  const { contents, siteGroup, now } = state;
+  if (siteGroup.name !== undefined) return undefined;
+  for (const open of contents.values()) {
+    const { origin, firstSegmentAt = now } = open;
+    const endsAt = firstSegmentAt + STARTUP_MS;
+    if (now < endsAt && origin && isLargeAudience(state, open) && hasLateSegment(open, now)) return endsAt;
+  }
+  return undefined;
 }
 
 export function onExpecting(state: EngineState, peer: Peer, { handle, piece }: ExpectingFrame): void {

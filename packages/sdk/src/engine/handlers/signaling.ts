@@ -11,6 +11,7 @@ import { liveAudienceSize } from "./audience.ts";
 import { disconnect, onDialFailed, strike } from "./connections.ts";
 import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";
 import { isInSwarm, meetingTimeoutAt } from "./meeting.ts";
+import { startupEndsAt } from "./segments.ts";
 import { isSource, missingSources, sourceCount } from "./sources.ts";
 import { freeGuestSlots, guestSlots, idleGuest, leastActiveGuest } from "./watched.ts";
 
@@ -77,7 +78,7 @@ export function endDialRounds(state: EngineState): void {
 const RANDOM_SLOTS = 3;
 
 export function dialCandidates(state: EngineState): void {
-  if (!state.peersAllowed) return state.probe.pause();
+  if (!state.peersAllowed || startupEndsAt(state) !== undefined) return state.probe.pause();
   const { now, membership } = state;
   for (const [content, open] of state.contents) {
     const { transfer, dialRamp } = open;
@@ -272,7 +273,10 @@ export function onOffered(state: EngineState, input: Extract<Input, { type: "off
   const viewing = contentOfSwarm(state, content)?.viewing;
   if (viewing && offer.plays && !via) viewing.hasMatches = true;
   const isGuest = !!contentOfSwarm(state, content)?.watched;
-  const isRefused = refusesFilePeer(state, offer) || (isGuest && !makeRoomForGuest(state));
+  const isRefused =
+    startupEndsAt(state) !== undefined ||
+    refusesFilePeer(state, offer) ||
+    (isGuest && !makeRoomForGuest(state));
   let taken = isRefused ? "no" : state.membership.offered(offer, state.now);
   if (taken === "full" && !isGuest) {
     evictPeer(state);
