@@ -131,6 +131,14 @@ export class OriginSlots {
     return [...this.#bySource.values()];
   }
 
+  get running(): number {
+    return this.all.reduce((sum, { running }) => sum + running, 0);
+  }
+
+  get waiting(): number {
+    return this.all.reduce((sum, { waiting }) => sum + waiting, 0);
+  }
+
   /** `source`: see `AllowedOrigins.sourceOf`. `isReserved`: see `Turn`. */
   of(source: string, isReserved = false): FetchSlots {
     return ensure(this.#bySource, `${isReserved} ${source}`, () => new FetchSlots(this.#limits));

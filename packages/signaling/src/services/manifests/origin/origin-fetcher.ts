@@ -52,10 +52,9 @@ export class OriginFetcher {
   }
 
   get load(): { readonly fetchesRunning: number; readonly fetchesWaiting: number } {
-    const all = [...this.#downloads.all, ...this.#light.all];
     return {
-      fetchesRunning: all.reduce((sum, { running }) => sum + running, 0),
-      fetchesWaiting: all.reduce((sum, { waiting }) => sum + waiting, 0),
+      fetchesRunning: this.#downloads.running + this.#light.running,
+      fetchesWaiting: this.#downloads.waiting + this.#light.waiting,
     };
   }
 

@@ -34,7 +34,7 @@ export class PlaylistReader {
 
   /** How many calls of `use` wait for a slot. */
   get waiting(): number {
-    return this.#slots.all.reduce((sum, { waiting }) => sum + waiting, 0);
+    return this.#slots.waiting;
   }
 
   /** Opens a multivariant playlist, a media playlist or an MPD. The result of `work` must not keep it in memory. */
