@@ -1,8 +1,10 @@
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../../scripts/root.mjs";
 
 export const DATA_FILE = "bench/results.json";
+/** The results of a changed source, until all are measured. The pages never mix two sources. */
+export const PENDING_FILE = "bench/results.pending.json";
 
 /** By their paths in a command's line of JSON. A list is a range, or has one value for each seed. */
 export type Figures = Readonly<Record<string, number | readonly number[]>>;
@@ -37,14 +39,30 @@ export interface Result extends Subject {
 /** By the names of the measurements. */
 export type Results = Readonly<Record<string, Result>>;
 
-export function readResults(): Results {
-  const path = join(root, DATA_FILE);
+/** Those that the pages show. */
+export function readResults(folder = root): Results {
+  return read(join(folder, DATA_FILE));
+}
+
+/** With the pending ones. */
+export function latestResults(folder = root): Results {
+  return { ...readResults(folder), ...read(join(folder, PENDING_FILE)) };
+}
+
+/** Publishes them if all are of `source`. Otherwise those that are stay pending. */
+export function saveResults(results: Results, source: string, folder = root): void {
+  const current = Object.entries(results).filter(([, result]) => result.source === source);
+  const isComplete = current.length === Object.keys(results).length;
+  write(join(folder, isComplete ? DATA_FILE : PENDING_FILE), Object.fromEntries(current));
+  if (isComplete) rmSync(join(folder, PENDING_FILE), { force: true });
+}
+
+function read(path: string): Results {
   return existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : {};
 }
 
 /** An interruption leaves the earlier file whole. */
-export function writeResults(results: Results): void {
-  const path = join(root, DATA_FILE);
+function write(path: string, results: Results): void {
   const text = JSON.stringify(results, undefined, 2).replace(
     /\[\s+([^\]"]+?)\s+\]/g,
     (_, list: string) => `[${list.replace(/\s+/g, " ")}]`,

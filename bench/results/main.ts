@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { oneOf, readArguments } from "../support/arguments.ts";
-import { DATA_FILE, type Result, readResults, writeResults } from "./data.ts";
+import { DATA_FILE, latestResults, PENDING_FILE, type Result, saveResults } from "./data.ts";
 import { commandOf, MEASUREMENTS, type Measurement, TRACES } from "./measurements.ts";
 import { writeResultPages } from "./pages.ts";
 import { measure } from "./run.ts";
@@ -27,14 +27,17 @@ const { names, traces, isList } = readArguments(() => {
 
 const all = Object.entries(MEASUREMENTS);
 const [version, source] = [packageVersion(), sourceHash()];
-const earlier = readResults();
+const earlier = latestResults();
 
 try {
   if (isList)
     for (const [name, one] of all) say(name, `${stateOf(one, earlier[name]).padEnd(10)} ${commandOf(one)}`);
   else {
     await measureAll();
-    writeResultPages();
+    const outdated = Object.values(latestResults()).filter((result) => result.source !== source).length;
+    if (outdated === 0) writeResultPages();
+    else
+      console.log(`${outdated} results are of an earlier source, so the new ones wait in ${PENDING_FILE}.`);
   }
 } catch (error) {
   console.error((error as Error).message);
@@ -78,8 +81,11 @@ async function measureAll(): Promise<void> {
 
 /** Keeps the order of the list, and drops what is no longer on it. */
 function save(name: string, result: Result): void {
-  const results = { ...readResults(), [name]: result };
-  writeResults(Object.fromEntries(all.flatMap(([one]) => (results[one] ? [[one, results[one]]] : []))));
+  const results = { ...latestResults(), [name]: result };
+  saveResults(
+    Object.fromEntries(all.flatMap(([one]) => (results[one] ? [[one, results[one]]] : []))),
+    source,
+  );
 }
 
 function say(name: string, text: string): void {

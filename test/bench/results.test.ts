@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { basename } from "node:path";
+import { mkdirSync, mkdtempDisposableSync, readdirSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
 import { test } from "node:test";
-import { figuresOf, ofSeeds } from "#bench/results/data.ts";
+import { figuresOf, latestResults, ofSeeds, readResults, saveResults } from "#bench/results/data.ts";
 import { MEASUREMENTS } from "#bench/results/measurements.ts";
 import { fill, TEMPLATES } from "#bench/results/pages.ts";
 import { saturationOf } from "#bench/results/saturation.ts";
@@ -18,6 +20,23 @@ const result = {
   seconds: 1,
   figures: { offload: [0.4, 0.5, 0.66], "a b.ms": 1500, plainMs: 1200, waste: -0.001 },
 };
+
+test("the results of a changed source are published only once all are measured", (t) => {
+  const { path: folder, remove } = mkdtempDisposableSync(join(tmpdir(), "rivulet-results-"));
+  t.after(remove);
+  mkdirSync(join(folder, "bench"));
+  const next = { ...result, source: "changed" };
+  const save = (some: object) => saveResults({ ...latestResults(folder), ...some }, next.source, folder);
+  saveResults({ a: result, b: result }, result.source, folder);
+
+  save({ b: next });
+  assert.deepEqual(readResults(folder), { a: result, b: result });
+  assert.deepEqual(latestResults(folder), { a: result, b: next });
+
+  save({ a: next });
+  assert.deepEqual(readResults(folder), { a: next, b: next });
+  assert.deepEqual(readdirSync(join(folder, "bench")), ["results.json"]);
+});
 
 test("a command's figures are its numbers and lists of numbers, by path, and seeds give lists", () => {
   const line = { name: "city", live: { offload: 0.5, offloadRange: [0.4, 0.6] }, misses: [], none: null };
