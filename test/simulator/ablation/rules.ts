@@ -217,6 +217,12 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "retry-peers": [SWARM_BANDWIDTH, "«isStale» ?", "false", "spell-event"],
     "late-ceiling": [SWARM_BANDWIDTH, "if («isLate») return", "false", "starved-event"],
     "ceiling-backoff": [SWARM_BANDWIDTH, "«BACKOFF» * doublingMs", "1", "starved-event"],
+    "buffer-before-try": [
+      "../client/bandwidth/headroom.ts",
+      "«dueInMs >= MIN_TRY_BUFFER_MS»",
+      "true",
+      "low-latency-crowd",
+    ],
     "count-whole-downlink": [
       "../client/bandwidth/bandwidth-estimator.ts",
       ", «this.originAlone», undisturbed",
@@ -353,7 +359,12 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "0",
       "idle-visitors",
     ],
-    "first-segment-first": ["handlers/segments.ts", "open) && «hasLateSegment(open, now)»", "false", "first-frame"],
+    "first-segment-first": [
+      "handlers/segments.ts",
+      "open) && «hasLateSegment(open, now)»",
+      "false",
+      "first-frame",
+    ],
     "quick-redial": [
       "swarm/membership.ts",
       "«lost» ? FIRST_BACKOFF_MS",

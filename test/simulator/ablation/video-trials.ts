@@ -43,6 +43,8 @@ export const VIDEO_TRIALS = {
   "strict-nat": (seed) => watch(audience("live", seed, { viewers: 30, pairs: 0.3 })),
   "low-latency": (seed, scale) =>
     watch(withSlowLinks(audience("low-latency", seed, { viewers: 20 * scale }))),
+  "low-latency-crowd": (seed) =>
+    watch(withSlowLinks(audience("low-latency", seed, { viewers: 100, measuredMs: 4 * second }))),
   // Blocking playlist reloads make all request each part at the same moment.
   "few-parts": (seed) => {
     const { programme } = audience("low-latency", seed, { settings: { kbit: [1500] } });

@@ -1,5 +1,6 @@
 import { minute, second } from "#sdk/base/time.ts";
 import { engineBufferMs, engineLoadMs, LAZY_START_MS, later } from "#sdk/client/deadlines.ts";
+import type { Playback } from "#sdk/client/segments/playback.ts";
 import { PlayedTrack } from "#sdk/client/segments/playing.ts";
 import { SegmentHistory } from "#sdk/client/segments/segment-history.ts";
 import { type Predictor, SegmentPredictor } from "#sdk/client/segments/segment-predictor.ts";
@@ -303,9 +304,10 @@ export class SimPlayer {
   }
 
   /** What an adapter says of any segment. */
-  get #stream(): { readonly durationMs: number; readonly topBitrate: number } {
+  get #stream(): Pick<Playback, "durationMs" | "partMs" | "topBitrate"> {
     const { segmentMs, bytesPerSecond } = this.#playlist.ladder;
-    return { durationMs: segmentMs, topBitrate: 8 * (bytesPerSecond[this.#top] as number) };
+    const partMs = segmentMs < second ? segmentMs : undefined;
+    return { durationMs: segmentMs, partMs, topBitrate: 8 * (bytesPerSecond[this.#top] as number) };
   }
 
   get #top(): number {
@@ -335,12 +337,10 @@ export class SimPlayer {
     const { host } = this;
     const { content } = this.#playlist;
     const lengthBytes = content.geometry.resource(resource).sizeBytes;
-    const { segmentMs } = this.#playlist.ladder;
     this.isListed = true;
-    const partMs = segmentMs < second ? segmentMs : undefined;
     const { facts, took } = this.#history.next(
       host.bandwidth.origin,
-      { dueInMs, lengthBytes, live: content.geometry.isBroadcast, partMs, ...this.#stream, targetMs },
+      { dueInMs, lengthBytes, live: content.geometry.isBroadcast, ...this.#stream, targetMs },
       host.now,
     );
     const onDone = (ms: number) => {

@@ -6,14 +6,14 @@ import { Headroom } from "#sdk/client/bandwidth/headroom.ts";
 const SEGMENT = { dueInMs: 0, durationMs: 4000, lengthBytes: 400_000, topBitrate: 8e6 };
 const peersAt = (measured: number) => ({ measured, expected: 1.5 * measured });
 
-test("a viewer becomes a peer at twice the best rendition's bit rate, and stays one down to 1.6 times", () => {
+test("a viewer becomes a peer at 2.2 times the best rendition's bit rate, and stays one down to twice", () => {
   const headroom = new Headroom();
   assert.equal(headroom.isLow, false, "before any measurement");
   const isLowAt = (origin: number) => {
     headroom.measured(SEGMENT, origin);
     return headroom.isLow;
   };
-  assert.deepEqual([1.9e6, 2e6, 1.6e6, 1.5e6, 1.9e6].map(isLowAt), [true, false, false, true, true]);
+  assert.deepEqual([2.1e6, 2.25e6, 2e6, 1.9e6, 2.1e6].map(isLowAt), [true, false, false, true, true]);
 });
 
 test("without a best rendition the segment's own bit rate counts, and other tracks say nothing", () => {
@@ -21,9 +21,9 @@ test("without a best rendition the segment's own bit rate counts, and other trac
   headroom.measured({ ...SEGMENT, group: "audio 0" }, 1);
   headroom.measured({ ...SEGMENT, durationMs: undefined }, 1);
   assert.equal(headroom.blamesOrigin, undefined);
-  headroom.measured({ ...SEGMENT, topBitrate: undefined }, 190_000);
+  headroom.measured({ ...SEGMENT, topBitrate: undefined }, 210_000);
   assert.equal(headroom.isLow, true);
-  headroom.measured({ ...SEGMENT, topBitrate: undefined }, 200_000);
+  headroom.measured({ ...SEGMENT, topBitrate: undefined }, 225_000);
   assert.equal(headroom.isLow, false);
 });
 
@@ -40,6 +40,18 @@ function besideFullOrigin(): Headroom {
   assert.equal(headroom.isLow, false);
   return headroom;
 }
+
+test("an LL-HLS viewer tries peers only with 2 s of buffer, unless the origin has fallen behind", () => {
+  const headroom = new Headroom();
+  headroom.isOriginFull = true;
+  const part = { ...SEGMENT, partMs: 500, durationMs: 500, lengthBytes: 50_000 };
+  const isLowAt = (dueInMs: number, origin = 101_000) => {
+    headroom.measured({ ...part, dueInMs }, origin);
+    return headroom.isLow;
+  };
+  assert.deepEqual([isLowAt(1999), isLowAt(2000), isLowAt(1000)], [true, false, true]);
+  assert.deepEqual([isLowAt(1000, 99_000), isLowAt(1000)], [false, false]);
+});
 
 test("beside a full origin, a viewer whose peers are no faster blames its own link, and tries again later", () => {
   const headroom = besideFullOrigin();

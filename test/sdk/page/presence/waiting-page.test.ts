@@ -173,3 +173,17 @@ test("a page without bandwidth to spare is listed to nobody and refuses offers, 
   await peers({ originFull: true });
   assert.deepEqual([sent[0], events.wakes], [announce, 1]);
 });
+
+test("beside a full origin, an LL-HLS viewer on a slow link is listed as soon as it has the buffer to try peers", async (t) => {
+  const { page, sent, receive } = await open(t);
+  const [content] = page.presence.swarms.keys();
+  const announce = { type: "announce", content, want: 16, complete: false, slowOrigin: true };
+  const part = { partMs: 500, durationMs: 500, lengthBytes: 50_000 };
+  page.presence.measured({ ...part, dueInMs: 500 }, 300);
+  await receive({ type: "peers", content, peers: [], members: 20, originFull: true });
+  page.presence.measured({ ...part, dueInMs: 1000 }, 300);
+  assert.deepEqual(sent.at(-1), { ...announce, free: 0 });
+
+  page.presence.measured({ ...part, dueInMs: 2000 }, 300);
+  assert.deepEqual(sent.at(-1), announce);
+});

@@ -1,13 +1,18 @@
 import { second } from "../../base/time.ts";
 import { isVideoSegment, type Playback } from "../segments/playback.ts";
 
-/** Multiples of the best rendition's bit rate: to become a peer, and to stay one. Players switch up at about 1.4. */
-const JOIN_RATIO = 2;
-const STAY_RATIO = 1.6;
+/**
+ * Multiples of the best rendition's bit rate: to become a peer, and to stay one. Players switch up at about 1.4. The rest is for a
+ * link that drops while a segment waits for peers.
+ */
+const JOIN_RATIO = 2.2;
+const STAY_RATIO = 2;
 /** Beside a full origin, peers have to be this many times as fast as it is. Otherwise the link limits both. */
 const PEERS_RATIO = 1.5;
 /** After so many segments they get another try. */
 const RETRY_SEGMENTS = 64;
+/** With less buffer, an LL-HLS player that tries peers stalls if its own link is the limit. */
+const MIN_TRY_BUFFER_MS = 2 * second;
 
 /** A segment that a player has got. */
 export type MeasuredSegment = Playback & { readonly lengthBytes: number };
@@ -32,19 +37,27 @@ export class Headroom {
   #isLinkProven = false;
   /** While peers were no faster than the origin: the segments until they get another try. */
   #untilRetry = 0;
+  #hasBufferToTry = false;
+  /** The origin has been slower than the rendition that was played, so a player without peers stalls too. */
+  #wasOriginBehind = false;
   /** Since the origin has become slow. */
   #slowSegments = 0;
 
   get isLow(): boolean {
-    return this.#isOriginFast === false && !this.#arePeersFast && !(this.isOriginFull && this.blamesOrigin);
+    const triesPeers =
+      this.isOriginFull && this.blamesOrigin && (this.#hasBufferToTry || this.#wasOriginBehind);
+    return this.#isOriginFast === false && !this.#arePeersFast && !triesPeers;
   }
 
   /** `origin`: bytes per second. True if an announce is due: after a change, and with exponential backoff while it blames the origin. */
   measured(segment: MeasuredSegment, origin: number, peers?: PeerRates): boolean {
-    const { lengthBytes, durationMs, topBitrate } = segment;
+    const { lengthBytes, durationMs, topBitrate, partMs, dueInMs } = segment;
     if (!durationMs || !isVideoSegment(segment)) return false;
     const { isLow, blamesOrigin } = this;
-    const played = topBitrate ? topBitrate / 8 : (lengthBytes * second) / durationMs;
+    const current = (lengthBytes * second) / durationMs;
+    const played = topBitrate ? topBitrate / 8 : current;
+    this.#hasBufferToTry = partMs === undefined || dueInMs >= MIN_TRY_BUFFER_MS;
+    this.#wasOriginBehind ||= origin < current;
     this.#isOriginFast = origin >= played * (this.#isOriginFast ? STAY_RATIO : JOIN_RATIO);
     this.#arePeersFast = (peers?.expected ?? 0) >= played * (isLow ? JOIN_RATIO : STAY_RATIO);
     const isTried = peers !== undefined && !isLow;

@@ -215,7 +215,9 @@ export class Presence extends Emitter<PresenceEvents> {
     this.#originRate.add(segment.lengthBytes, bodyMs);
     this.#originRate.endSample();
     const origin = this.#originRate.bytesPerSecond;
-    if (origin > 0 && this.headroom.measured(segment, origin)) this.#applyHeadroom();
+    const { isLow } = this.headroom;
+    const isAnnounceDue = origin > 0 && this.headroom.measured(segment, origin);
+    if (isAnnounceDue || isLow !== this.headroom.isLow) this.#applyHeadroom();
   }
 
   #applyHeadroom(): void {
