@@ -1,4 +1,5 @@
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { link, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { RivuletError } from "../../base/errors.ts";
 
@@ -18,7 +19,7 @@ export async function readOrCreateKeyFile(file: string, create: () => string, fl
   const pem = create();
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-    await writeFile(file, pem, { flag: "wx", mode: 0o600, flush: true });
+    await createWhole(file, pem);
     return pem;
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
@@ -27,5 +28,18 @@ export async function readOrCreateKeyFile(file: string, create: () => string, fl
     if (theirs) return theirs;
     const message = `The key file "${file}" cannot be written (${code}). Choose another path${flag && ` with ${flag}`}.`;
     throw new RivuletError("file-unwritable", message, { cause });
+  }
+}
+
+/** Another process never reads a file that is still empty, except on a file system without hard links. */
+async function createWhole(file: string, text: string): Promise<void> {
+  const write = (path: string) => writeFile(path, text, { flag: "wx", mode: 0o600, flush: true });
+  const draft = `${file}.${randomUUID()}`;
+  try {
+    await write(draft);
+    // This also fails with EEXIST if the file exists.
+    await link(draft, file).catch(() => write(file));
+  } finally {
+    await rm(draft, { force: true }).catch(() => {});
   }
 }
