@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempDisposableSync, readdirSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { test } from "node:test";
 import { figuresOf, latestResults, ofSeeds, readResults, saveResults } from "#bench/results/data.ts";
@@ -8,6 +7,7 @@ import { MEASUREMENTS } from "#bench/results/measurements.ts";
 import { fill, TEMPLATES } from "#bench/results/pages.ts";
 import { saturationOf } from "#bench/results/saturation.ts";
 import { cpuUseOf } from "#bench/support/cpu-watch.ts";
+import { plant } from "#test/support/cli/run-cli.ts";
 import { filesMatching, read } from "../docs/pages.ts";
 
 const result = {
@@ -22,8 +22,7 @@ const result = {
 };
 
 test("the results of a changed source are published only once all are measured", (t) => {
-  const { path: folder, remove } = mkdtempDisposableSync(join(tmpdir(), "rivulet-results-"));
-  t.after(remove);
+  const folder = plant(t);
   mkdirSync(join(folder, "bench"));
   const next = { ...result, source: "changed" };
   const save = (some: object) => saveResults({ ...latestResults(folder), ...some }, next.source, folder);
