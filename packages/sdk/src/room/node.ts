@@ -29,7 +29,7 @@ let collections: ReturnType<typeof setTimeout>[] = [];
 
 /**
  * A closed channel of node-datachannel keeps the process alive until it is collected as garbage, which in an idle process
- * may never happen. The binding's own ways to free it lose messages (`onClosed`) or crash (`cleanup`).
+ * may never happen. The binding's `cleanup` would close the channels of the whole process.
  */
 async function openPlatform(): Promise<RoomPlatform> {
   const platform = await openNodePlatform();

@@ -7,8 +7,8 @@ const POLL_EVERY_MS = 20;
 
 /**
  * Makes channels report that they have closed only after they have delivered every message, and the connection only
- * after its channels. The binding reports both immediately, ahead of messages that still wait for this thread, and drops
- * those. So it is polled instead. A channel that has stalled counts as closed.
+ * after its channels. The binding reports a connection's end ahead of messages that still wait for this thread. Channels
+ * are polled, because one that has stalled counts as closed.
  */
 export function withOrderedMessages(native: NativeConnection): NativeConnection {
   const polls = new Set<ReturnType<typeof setInterval>>();
@@ -35,7 +35,7 @@ export function withOrderedMessages(native: NativeConnection): NativeConnection 
         // The binding reports nothing of a channel that has closed before it was handed over, and drops its messages.
         if (hasOpened && !channel.isOpen()) queueMicrotask(report);
       },
-      // The binding's own handler of errors uses a name that is not defined, which would end the program.
+      // A failed channel ends like any other, after its messages.
       onError: () => channel.onError(() => channel.close()),
       onMessage: (callback: (message: string | ArrayBuffer | Buffer) => void) =>
         channel.onMessage((message) => {
