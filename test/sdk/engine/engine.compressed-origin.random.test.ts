@@ -46,7 +46,7 @@ function randomDownload(seed: number): Download {
   };
 }
 
-for (const seed of seedsOf({ pinned: [350, 1356], full: 50 }))
+for (const seed of seedsOf({ pinned: [350, 1356, 257060605], full: 50 }))
   test(`whatever peers have and do, the origin sends at most the compressed file, and by default in time, seed ${seed}`, () => {
     const download = randomDownload(seed);
     const result = downloadCompressed(download);

@@ -1,5 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { isCompressible } from "../../base/http.ts";
+import { second } from "../../base/time.ts";
+import type { DueWindow } from "./deadlines.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
 import type { TransferState } from "./piece-sources.ts";
 
@@ -55,6 +57,28 @@ export function needsStream(transfer: TransferState, resource: number): boolean 
   if (!isWantedCompressed(transfer, resource) || transfer.origin.status(resource).hasLeftStream) return false;
   const { missingBytes, neededBytes, restBytes } = costs(transfer, resource, 0);
   return missingBytes > Math.min(restBytes, neededBytes + OVERSHOOT_BYTES) * certainShare(transfer, resource);
+}
+
+/** A smaller gain is not worth a stream's overshoot. */
+const MIN_GAIN_MS = 100;
+
+/**
+ * True if ranges, which are not compressed, would miss a deadline that was planned for a stream. After the first of them it is
+ * too late to change: the origin would send more than the compressed file.
+ */
+export function areRangesLate(
+  transfer: TransferState,
+  resource: number,
+  window: DueWindow,
+  now: number,
+): boolean {
+  const { origin } = transfer;
+  const ratio = knownRatio(transfer, resource);
+  const hasBegun = origin.status(resource).hasSent || origin.active.some((one) => one.resource === resource);
+  if (!window.stream?.isStrict || !ratio || hasBegun) return false;
+  const { missingBytes, neededBytes } = costs(transfer, resource, 0);
+  const msFor = (wireBytes: number) => (wireBytes * second) / (ratio * window.bytesPerSecond);
+  return now + msFor(missingBytes) > window.endsAt && msFor(missingBytes - neededBytes) > MIN_GAIN_MS;
 }
 
 /** True if a running stream would only repeat what has arrived, on its way to gaps for which ranges are cheaper. */

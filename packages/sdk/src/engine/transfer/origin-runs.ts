@@ -1,7 +1,7 @@
 import { KIB, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { OriginReason } from "../io.ts";
-import { isWantedCompressed, needsStream } from "./compressed-origin.ts";
+import { areRangesLate, isWantedCompressed, needsStream } from "./compressed-origin.ts";
 import type { DuePiece, DueWindow } from "./deadlines.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
 import type { OriginNeeds, OriginPlanInput } from "./origin-needs.ts";
@@ -59,7 +59,9 @@ export function originRuns(input: OriginPlanInput, needs: OriginNeeds): OriginRu
   for (const one of input.due) {
     if (!mayBeginRun(input, draft, one)) continue;
     const { resource } = transfer.geometry.locate(one.piece);
-    const isStreamed = streamed.get(resource) ?? needsStream(transfer, resource);
+    const isStreamed =
+      streamed.get(resource) ??
+      (needsStream(transfer, resource) || areRangesLate(transfer, resource, one.window, input.context.now));
     streamed.set(resource, isStreamed);
     const start = { ...one, resource, isStreamed };
     if (waitsForResource(input, draft, start) || waitsForDownlink(input, draft, start)) continue;
