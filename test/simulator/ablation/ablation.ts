@@ -119,7 +119,7 @@ function describe({ metric, withRule, without, spread }: Change): string {
 
 function row(...cells: readonly string[]): string {
   return cells
-    .map((cell, at) => cell.padEnd([41, 17, 10][at] ?? 0))
+    .map((cell, at) => cell.padEnd([41, 19, 10][at] ?? 0))
     .join("")
     .trimEnd();
 }
