@@ -70,7 +70,7 @@ async function openVaryingSite(t: TestContext, { versionOf, etag = "of the bytes
 
 const TRAITS = ["cookie", "x-region", "accept", "token"] as const;
 
-for (const seed of seedsOf())
+for (const seed of seedsOf({ pinned: [995379736, 995379742] }))
   test(`each viewer gets the bytes that the origin has for that viewer, seed ${seed}`, async (t) => {
     const random = seededRandom(seed);
     const pick = <Item>(items: readonly Item[]) => items[random.below(items.length)] as Item;
@@ -86,13 +86,16 @@ for (const seed of seedsOf())
     const isAlike = (traits: Traits) => selecting.map((name) => traits[name] === "member").join();
     const site = await openVaryingSite(t, { versionOf: isAlike, etag, headers });
     const isSameForAll = selecting.length === 0 && Object.keys(headers).length === 0;
+    // The service believes a 304. A false one shows only in a viewer's first segment: see docs/signed-urls.md.
+    const isEtagFalse = etag === "of the path" && selecting.includes("token");
     const viewers: ReturnType<typeof site.viewer>[] = [];
     for (let n = 0; n < 4; n++) {
       const traits = Object.fromEntries(TRAITS.map((name) => [name, pick(["member", "guest", `guest${n}`])]));
       const viewer = site.viewer(traits);
       viewers.push(viewer);
       // Each checks every segment's bytes.
-      const segments = viewer.segments().slice(random.below(2));
+      const start = random.below(2);
+      const segments = viewer.segments().slice(isEtagFalse ? 0 : start);
       await viewer.load(viewer.playlist, segments.slice(0, 1));
       const hasStayed = (other: typeof viewer) => other !== viewer && other.of("problem").length === 0;
       if (viewers.some(hasStayed))
