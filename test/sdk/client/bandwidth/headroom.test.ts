@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Headroom } from "#sdk/client/bandwidth/headroom.ts";
+import { SendingRate } from "#sdk/client/bandwidth/sending-rate.ts";
 
 /** A segment of 100 kB/s, on a ladder that ends at 1 MB/s. */
 const SEGMENT = { dueInMs: 0, durationMs: 4000, lengthBytes: 400_000, topBitrate: 8e6 };
@@ -25,6 +26,17 @@ test("without a best rendition the segment's own bit rate counts, and other trac
   assert.equal(headroom.isLow, true);
   headroom.measured({ ...SEGMENT, topBitrate: undefined }, 225_000);
   assert.equal(headroom.isLow, false);
+});
+
+test("a segment that arrives at once shows a fast link, however short it is", () => {
+  const isLowAfter = (bodyMs: number) => {
+    const [rate, headroom] = [new SendingRate(), new Headroom()];
+    rate.add(20_000, bodyMs);
+    rate.endSample();
+    headroom.measured({ dueInMs: 0, durationMs: 62, lengthBytes: 20_000 }, rate.bytesPerSecond);
+    return headroom.isLow;
+  };
+  assert.deepEqual([1, 50, 70].map(isLowAfter), [false, false, true]);
 });
 
 test("fast peers show that the link has room, whatever the origin's rate", () => {

@@ -1,5 +1,6 @@
 import { second } from "../../base/time.ts";
 import { isVideoSegment, type Playback } from "../segments/playback.ts";
+import { MIN_SAMPLE_MS } from "./sending-rate.ts";
 
 /**
  * Multiples of the best rendition's bit rate: to become a peer, and to stay one. Players switch up at about 1.4. The rest is for a
@@ -7,6 +8,8 @@ import { isVideoSegment, type Playback } from "../segments/playback.ts";
  */
 const JOIN_RATIO = 2.2;
 const STAY_RATIO = 2;
+/** A shorter segment, as at a high playback rate, counts as this long: no measurement could show those ratios for it. */
+const MIN_DURATION_MS = 3 * MIN_SAMPLE_MS;
 /** Beside a full origin, peers have to be this many times as fast as it is. Otherwise the link limits both. */
 const PEERS_RATIO = 1.5;
 /** After so many segments they get another try. */
@@ -55,7 +58,7 @@ export class Headroom {
     if (!durationMs || !isVideoSegment(segment)) return false;
     const { isLow, blamesOrigin } = this;
     const current = (lengthBytes * second) / durationMs;
-    const played = topBitrate ? topBitrate / 8 : current;
+    const played = (topBitrate ? topBitrate / 8 : current) * Math.min(1, durationMs / MIN_DURATION_MS);
     this.#hasBufferToTry = partMs === undefined || dueInMs >= MIN_TRY_BUFFER_MS;
     this.#wasOriginBehind ||= origin < current;
     this.#isOriginFast = origin >= played * (this.#isOriginFast ? STAY_RATIO : JOIN_RATIO);

@@ -5,7 +5,7 @@ import { second } from "../../base/time.ts";
 const MIN_SAMPLE_BYTES = 16 * KIB;
 const LONG_SAMPLE_MS = second;
 /** Bytes that arrive in less time than this were already buffered somewhere. */
-const MIN_SAMPLE_MS = 50;
+export const MIN_SAMPLE_MS = 50;
 /** The half-life of the moving average (EWMA), counted only while data is flowing. */
 const HALF_LIFE_MS = 2 * second;
 /** A long sample below this share of the average replaces it. Players average again, and would switch down too late. */
