@@ -9,7 +9,7 @@ import { UplinkLoads } from "./uplink-loads.ts";
 export const CAUSES = {
   firstCopy: "the one copy that the audience needs",
   firstSegments: "a viewer's first segments, before it has caught up with its playlist",
-  noHashes: "the segment's hashes came too late",
+  noHashes: "the viewer has no bandwidth to spare, or the hashes came too late",
   unreachable: "no viewer that uploads can be reached",
   noRendition: "no connected peer uploads that rendition",
   fullUplinks: "the uplinks of those that do are full",
