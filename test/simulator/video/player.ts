@@ -64,7 +64,7 @@ export function bufferTargetMs(
 export interface PlayerTotals {
   loadedBytes: number;
   loadedSegments: number;
-  /** Of segments whose hashes came too late. */
+  /** Of segments loaded without hashes: those came too late, or the viewer had no bandwidth to spare. */
   unlistedBytes: number;
   /** The duration of the segments that it loaded. */
   loadedMs: number;
