@@ -29,9 +29,11 @@ export const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   phoneStart: bench("internet visitor --only phoneStart --runs 5"),
   playback: bench("internet visitor --only playback --runs 3"),
   longVideo: bench("internet visitor --only longVideo --runs 1"),
-  file: bench("internet first-visit --only bundle,patientBundle,brotliBundle --runs 2"),
+  file: bench("internet first-visit --only bundle,brotliBundle --runs 2"),
   fileOnBusyDevice: bench("internet first-visit --only busyBundle --runs 2"),
   fileAtHalf: bench("internet first-visit --only bundle --down 25 --up 5 --runs 2"),
+  // At 50 Mbit/s, a whole file from peers fills two slow cores.
+  patientFile: bench("internet first-visit --only patientBundle --down 25 --up 5 --runs 2"),
   returning: bench("internet first-visit --only returning --runs 3"),
   filmStart: bench("internet first-visit --only filmStart --runs 3"),
   server: bench("audience --viewers 8000 --rate 150 --seconds 300"),
