@@ -49,12 +49,16 @@ export function latestResults(folder = root): Results {
   return { ...readResults(folder), ...read(join(folder, PENDING_FILE)) };
 }
 
-/** Publishes them if all are of `source`. Otherwise those that are stay pending. */
+/** Publishes them if all are of `source` and none is saturated. Otherwise those of `source` stay pending. */
 export function saveResults(results: Results, source: string, folder = root): void {
   const current = Object.entries(results).filter(([, result]) => result.source === source);
-  const isComplete = current.length === Object.keys(results).length;
+  const isComplete = Object.values(results).every((result) => isPublishable(result, source));
   write(join(folder, isComplete ? DATA_FILE : PENDING_FILE), Object.fromEntries(current));
   if (isComplete) rmSync(join(folder, PENDING_FILE), { force: true });
+}
+
+export function isPublishable(result: Result, source: string): boolean {
+  return result.source === source && !result.saturated;
 }
 
 function read(path: string): Results {

@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { oneOf, readArguments } from "../support/arguments.ts";
-import { DATA_FILE, latestResults, PENDING_FILE, type Result, saveResults } from "./data.ts";
+import { DATA_FILE, isPublishable, latestResults, PENDING_FILE, type Result, saveResults } from "./data.ts";
 import { commandOf, MEASUREMENTS, type Measurement, TRACES } from "./measurements.ts";
 import { writeResultPages } from "./pages.ts";
 import { measure } from "./run.ts";
@@ -34,10 +34,9 @@ try {
     for (const [name, one] of all) say(name, `${stateOf(one, earlier[name]).padEnd(10)} ${commandOf(one)}`);
   else {
     await measureAll();
-    const outdated = Object.values(latestResults()).filter((result) => result.source !== source).length;
-    if (outdated === 0) writeResultPages();
-    else
-      console.log(`${outdated} results are of an earlier source, so the new ones wait in ${PENDING_FILE}.`);
+    const due = Object.values(latestResults()).filter((result) => !isPublishable(result, source)).length;
+    if (due === 0) writeResultPages();
+    else console.log(`Outdated or saturated results: ${due}. The new ones wait in ${PENDING_FILE}.`);
   }
 } catch (error) {
   console.error((error as Error).message);

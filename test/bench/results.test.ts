@@ -32,6 +32,9 @@ test("the results of a changed source are published only once all are measured",
   assert.deepEqual(readResults(folder), { a: result, b: result });
   assert.deepEqual(latestResults(folder), { a: result, b: next });
 
+  save({ a: { ...next, saturated: "All cores were full." } });
+  assert.deepEqual(readResults(folder), { a: result, b: result });
+
   save({ a: next });
   assert.deepEqual(readResults(folder), { a: next, b: next });
   assert.deepEqual(readdirSync(join(folder, "bench")), ["results.json"]);
