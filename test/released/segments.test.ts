@@ -10,11 +10,11 @@ import { fixture, withoutAdditions } from "./fixture.ts";
 interface Recording {
   origin: string;
   files: Record<string, string>;
-  lists: { query: Record<string, string>; body?: object; response: { segments: object[] } }[];
+  lists: { query: Record<string, string>; body: object; response: { segments: object[] } }[];
   store: Record<string, string>;
 }
 
-// Live segments are not stored.
+// Live segments are not stored. Short ranges are not listed, so only their revalidation shows that they were read.
 for (const [name, downloads] of [
   ["segments", []],
   ["named-segments", ["/live/7.ts"]],
@@ -34,7 +34,7 @@ for (const [name, downloads] of [
     const { service } = await titleStage(t, [origin], { manifestStore });
     for (const { query, body, response } of lists) {
       const got = await service.respond({
-        method: body ? "POST" : "GET",
+        method: "POST",
         path: "/segments",
         query: `${new URLSearchParams(query)}`,
         headers: {},
@@ -45,4 +45,6 @@ for (const [name, downloads] of [
       assert.deepEqual(withoutAdditions(list, response), response);
     }
     assert.deepEqual(site.downloads(), downloads);
+    const revalidated = site.requests.filter(({ status }) => status === 304);
+    assert.equal(revalidated.length, Object.keys(store).length);
   });

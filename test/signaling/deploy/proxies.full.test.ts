@@ -132,10 +132,7 @@ for (const { name, start, trustProxy } of EXAMPLES) {
       t.after(() => proxy.stop());
       const paths = Array.from({ length: 8 }, (_, n) =>
         encodeURIComponent(`https://cdn.example/s-${n}/live.m3u8?token=${n}`),
-      ).flatMap((url) => [
-        `/manifest?url=${url}&watched=1`,
-        `/segments?playlist=${url}&segment=${url}&viewer=1`,
-      ]);
+      ).flatMap((url) => [`/manifest?url=${url}&watched=1`, `/segments?playlist=${url}`]);
       const reached = async () => [
         ...new Set(await Promise.all(paths.map((path) => ask(proxy, path, "127.0.0.1", "")))),
       ];

@@ -3,11 +3,10 @@ import type { TestContext } from "node:test";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { type Manifest, parseManifest } from "#sdk/content/manifest.ts";
 import { parseSegmentList } from "#sdk/content/segment-list.ts";
+import type { NamedSegment, SegmentQuery } from "#sdk/content/segment-query.ts";
 import { EVERYTHING } from "#signaling/admission/permissions.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
 import { mediaPlaylist, pathsOf, serve, stage } from "./manifest-stage.ts";
-
-const VIEWER = "0123456789abcdef0123456789abcdef";
 
 /** What the origin responds to a playlist's URL: its text, or a status. */
 export type Playlists = (url: URL, edge: number) => string | number | undefined;
@@ -58,7 +57,9 @@ export async function broadcaster(
       ...(isPlaylist && { "content-type": "application/vnd.apple.mpegurl" }),
       ...(status === 206 && { "content-range": `bytes ${first}-${last}/*` }),
     });
-    response.end(status === 206 ? "x".repeat(Number(last) + 1 - Number(first)) : status === 200 ? found : "");
+    response.end(
+      status === 206 ? "\0".repeat(Number(last) + 1 - Number(first)) : status === 200 ? found : "",
+    );
   });
   const live = await stage(t, {
     alsoAllowed: [site, ...(given.alsoAllowed ?? [])],
@@ -70,9 +71,16 @@ export async function broadcaster(
     for (let quiet = 0; quiet < 3; quiet = live.service.load().fetchesRunning === 0 ? quiet + 1 : 0)
       await (live.service.load().fetchesRunning === 0 ? setImmediate() : setTimeout(1));
   };
-  const call = async (path: string, query: Record<string, string>, address = "192.0.2.1") => {
+  const call = async (path: string, query: Record<string, string>, sent?: SegmentQuery) => {
     const headers = { authorization: "Bearer any" };
-    const request = { method: "GET", path, query: String(new URLSearchParams(query)), headers, address };
+    const request = {
+      method: sent ? "POST" : "GET",
+      path,
+      query: String(new URLSearchParams(query)),
+      headers,
+      address: "192.0.2.1",
+      readBody: async () => JSON.stringify(sent),
+    };
     const { status, body } = await (live.service.respond(request) ?? assert.fail("No path of the service."));
     await settle();
     return { status, text: Buffer.from(body).toString() };
@@ -93,20 +101,24 @@ export async function broadcaster(
     streamOf: async (playlist: string) => (await manifest(playlist)).live?.stream ?? assert.fail("Not live."),
     listed: async (playlist: string, more?: Record<string, string>) =>
       pathsOf(await manifest(playlist, more)).sort(),
-    /** Requests the segment list, as a page does for the segment that it plays. */
-    async play(playlist: string, segment: string, more: Record<string, string> = {}) {
-      const { address, ...rest } = more;
-      const query = {
-        playlist: site + playlist,
-        segment: new URL(segment, site).href,
-        viewer: VIEWER,
-        ...rest,
-      };
-      await call("/segments", query, address);
-      const { status, text } = await call("/segments", query, address);
+    /** Two viewers' players wait for a segment, so that its download pays. Returns the second one's list. */
+    async play(
+      playlist: string,
+      path: string,
+      { live = true, ...named }: Omit<NamedSegment, "url"> & { readonly live?: boolean } = {},
+    ) {
+      const wanted = [{ url: new URL(path, site).href, ...named }];
+      const request = (viewer: string) =>
+        call(
+          "/segments",
+          { playlist: site + playlist },
+          { viewer, live, connected: true, waiting: true, wanted, loaded: [] },
+        );
+      await request("ann");
+      const { status, text } = await request("bob");
       assert.equal(status, 200, text);
-      const { isLive, segments } = parseSegmentList(text);
-      return { isLive, segments, paths: segments.map(({ url }) => new URL(url).pathname) };
+      const { segments } = parseSegmentList(text);
+      return { segments, paths: segments.map(({ url }) => new URL(url).pathname) };
     },
     /** URLs that the origin has sent a body for. */
     sent: (pattern: RegExp) =>

@@ -25,7 +25,7 @@ const service = await ManifestService.open({ origins: [origin], pageOrigins: [],
 
 const padding = "x".repeat(2000);
 const FLOODS: readonly ((n: number) => readonly [playlist: string, segment: string, viewer: string])[] = [
-  (n) => [`/unknown/${padding}/${n}.m3u8`, "/0.ts", "a"],
+  (n) => [`/unknown/${padding}/${n}.m3u8`, `/unknown/${n}.ts`, "a"],
   (n) => [`/${n}/index.m3u8`, `/${n}/0.ts`, "a"],
   (n) => ["/a/index.m3u8", `/a/${padding}/${n}.ts`, "a"],
   (n) => ["/a/index.m3u8", `/a/${n % 300}.ts`, `${n}`.padEnd(128)],
@@ -37,15 +37,21 @@ for (const flood of FLOODS)
     const requests = Array.from({ length: 1000 }, async (_, index) => {
       const n = start + index;
       const [playlist, segment, viewer] = flood(n);
-      const query = `${new URLSearchParams({ playlist: origin + playlist, segment: origin + segment, viewer })}`;
+      const wanted = { url: origin + segment };
+      const folder = wanted.url.replace(/[^/]*$/, "");
+      const loaded = [{ folder, files: [`${n}.ts`], originBytes: 0, peerBytes: 1e6 }];
+      // Only a request with `public` has its playlist read.
+      const fields = n % 2 ? { wanted: [wanted] } : { wanted: [], public: wanted };
       const response = await service.respond({
-        method: "GET",
+        method: "POST",
         path: "/segments",
-        query,
+        query: `${new URLSearchParams({ playlist: origin + playlist })}`,
         headers: {},
         address: `${n}`,
+        readBody: async () => JSON.stringify({ viewer, connected: true, waiting: true, loaded, ...fields }),
       });
-      const { code = "list" } = JSON.parse(Buffer.from(response?.body ?? []).toString());
+      const text = Buffer.from(response?.body ?? []).toString();
+      const { code = "list" } = text ? JSON.parse(text) : { code: "verdict" };
       counts[code] = (counts[code] ?? 0) + 1;
       cacheBytes = Math.max(cacheBytes, service.load().cacheBytes);
     });

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { parseSegmentList, type SegmentList } from "#sdk/content/segment-list.ts";
-import { placeOf, type SegmentQuery } from "#sdk/content/segment-query.ts";
+import { type NamedSegment, placeOf, type SegmentQuery } from "#sdk/content/segment-query.ts";
 import { withoutSession } from "#sdk/content/stream-urls.ts";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
@@ -42,7 +42,7 @@ export async function cdn(t: TestContext, site: Site, { etagOf = hashOf, ignores
     response.setHeader("content-range", `bytes ${first}-${last}/${body.length}`);
     send(206, body.slice(Number(first), Number(last) + 1));
   });
-  const paths = (isWanted: (path: string, status: number) => boolean) =>
+  const requested = (isWanted: (path: string, status: number) => boolean) =>
     requests
       .filter(({ method }) => !method)
       .map(({ url, status }) => ({ path: url.replace(/\?.*/, ""), status }))
@@ -53,8 +53,8 @@ export async function cdn(t: TestContext, site: Site, { etagOf = hashOf, ignores
     url,
     requests,
     /** The paths of the segments whose bytes were sent, sorted. */
-    downloads: () => paths((path, status) => !isPlaylist(path) && status < 300),
-    playlists: () => paths(isPlaylist),
+    downloads: () => requested((path, status) => !isPlaylist(path) && status < 300),
+    playlists: () => requested(isPlaylist),
   };
 }
 
@@ -79,12 +79,12 @@ export function storeFolder(t: TestContext): string {
   return folder;
 }
 
-interface Viewing {
-  readonly viewer?: string;
-  readonly range?: string;
-  readonly next?: "1";
-  readonly address?: string;
+/** The paths of the segments from `from` up to `to`. */
+export function paths(from: number, to: number, nameOf = (n: number) => `/${n}.ts`): string[] {
+  return Array.from({ length: to - from }, (_, n) => nameOf(from + n));
 }
+
+type Wanted = readonly (string | NamedSegment)[];
 
 type Naming = Partial<SegmentQuery> & {
   readonly address?: string;
@@ -114,32 +114,42 @@ export async function titleStage(
   const get = (path: string, query: Record<string, string>, address = "192.0.2.1") =>
     service.respond({ method: "GET", path, query: `${new URLSearchParams(query)}`, headers: {}, address }) ??
     assert.fail("No path of the service.");
-  const ask = (playlist: string, segment: string, { address, ...more }: Viewing = {}) =>
-    get(
-      "/segments",
-      { playlist: absolute(playlist), segment: absolute(segment), viewer: "a", ...more },
-      address,
+  const named = (wanted: Wanted) =>
+    wanted.map((one) =>
+      typeof one === "string" ? { url: absolute(one) } : { ...one, url: absolute(one.url) },
     );
+  const placeOfUrl = (url: string) =>
+    placeOf(withoutSession(canonicalizer({ ...DEFAULTS, ...options })(absolute(url))));
+  const send = (
+    wanted: Wanted,
+    { address = "192.0.2.1", page, playlist = "/index.m3u8", ...query }: Naming = {},
+  ) => {
+    const fields = { viewer: "a", connected: true, waiting: true, loaded: [], ...query };
+    return (
+      service.respond({
+        method: "POST",
+        path: "/segments",
+        query: `${new URLSearchParams({ playlist: absolute(playlist) })}`,
+        headers: page ? { origin: page } : {},
+        address,
+        readBody: async () => JSON.stringify({ ...fields, wanted: named(wanted) }),
+      }) ?? assert.fail("No path of the service.")
+    );
+  };
+  /** Sends a `SegmentQuery` that reports enough savings to pay for its downloads. */
+  const ask = (wanted: Wanted, naming: Naming = {}) => {
+    const folders = new Set(named(wanted).map(({ url }) => placeOfUrl(url).folder));
+    const loaded = [...folders].map((folder) => ({ folder, files: [], originBytes: 0, peerBytes: 1e6 }));
+    return send(wanted, { loaded, ...naming });
+  };
   const list = async (...given: Parameters<typeof ask>): Promise<SegmentList> => {
     const { status, body } = await ask(...given);
     assert.equal(status, 200, Buffer.from(body).toString());
     return parseSegmentList(Buffer.from(body).toString());
   };
   /** Sends a `SegmentQuery`. Returns each listed segment's first hash by its URL, or the status and code of a failure. */
-  const post = async (
-    wanted: readonly string[],
-    { address = "192.0.2.1", page, playlist = "/index.m3u8", ...query }: Naming = {},
-  ) => {
-    const fields = { viewer: "a", connected: true, waiting: true, loaded: [], ...query };
-    const { status, body } = await (service.respond({
-      method: "POST",
-      path: "/segments",
-      query: `${new URLSearchParams({ playlist: absolute(playlist) })}`,
-      headers: page ? { origin: page } : {},
-      address,
-      readBody: async () =>
-        JSON.stringify({ ...fields, wanted: wanted.map((url) => ({ url: absolute(url) })) }),
-    }) ?? assert.fail());
+  const post = async (...given: Parameters<typeof send>) => {
+    const { status, body } = await send(...given);
     if (status !== 200) return `${status} ${codeOf(body)}`;
     const { segments } = parseSegmentList(Buffer.from(body).toString());
     return Object.fromEntries(
@@ -150,9 +160,7 @@ export async function titleStage(
     post,
     /** As `post`, once another viewer has requested the first segment, so that its download pays. */
     async postSecond(wanted: readonly string[], naming: Naming = {}) {
-      const { folder, file } = placeOf(
-        withoutSession(canonicalizer({ ...DEFAULTS, ...options })(absolute(wanted[0] ?? ""))),
-      );
+      const { folder, file } = placeOfUrl(wanted[0] ?? "");
       await post([], { viewer: "first", loaded: [{ folder, files: [file], originBytes: 0, peerBytes: 0 }] });
       return post(wanted, naming);
     },
@@ -170,7 +178,7 @@ export async function titleStage(
       (await list(...given)).segments.map(({ hashes }) => Buffer.from(hashes).toString("hex")),
     async failure(...given: Parameters<typeof ask>) {
       const { status, body } = await ask(...given);
-      return `${status} ${codeOf(body)}`;
+      return status < 400 ? `${status}` : `${status} ${codeOf(body)}`;
     },
   };
 }

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { Agent, get } from "node:http";
+import { Agent, request } from "node:http";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { httpUrl, runningServer } from "#test/support/signaling/running-server.ts";
 import { TestClient } from "#test/support/signaling/test-client.ts";
-import { cdn, vod } from "#test/support/signaling/title-stage.ts";
+import { cdn } from "#test/support/signaling/title-stage.ts";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 
@@ -15,14 +15,14 @@ test("floods of unknown URLs, titles, segments and viewer ids from many addresse
   const args = [...flags, "test/support/signaling/segment-flood.ts"];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT });
   const { counts, cacheBytes } = JSON.parse(stdout);
-  const { "resource-missing": missing, list, "segment-unknown": unknown, ...others } = counts;
-  assert.ok(list > 0 && unknown > 0 && missing > 0, stdout);
+  const { "resource-missing": missing, list, verdict, ...others } = counts;
+  assert.ok(list > 0 && verdict > 0 && missing > 0, stdout);
   assert.deepEqual(others, {});
   assert.ok(cacheBytes <= 2 ** 22, stdout);
 });
 
 test("100 viewers behind one address get sockets for their lists besides their WebSockets", async (t) => {
-  const origin = await cdn(t, ({ pathname }) => (pathname === "/i.m3u8" ? vod(4) : pathname));
+  const origin = await cdn(t, ({ pathname }) => pathname);
   const server = await runningServer(t, {
     origins: [origin.url],
     manifestAllowPrivate: true,
@@ -32,15 +32,21 @@ test("100 viewers behind one address get sockets for their lists besides their W
   const agent = new Agent({ keepAlive: true });
   t.after(() => agent.destroy());
   const statuses = Array.from({ length: 200 }, (_, n) => {
-    const query = new URLSearchParams({
-      playlist: `${origin.url}/i.m3u8`,
-      segment: `${origin.url}/0.ts`,
+    const body = {
       viewer: `${n}`,
-    });
+      connected: true,
+      waiting: true,
+      wanted: [{ url: `${origin.url}/0.ts` }],
+      loaded: [],
+    };
     return new Promise((resolve, reject) =>
-      get(httpUrl(server, `/segments?${query}`), { agent }, (response) =>
-        resolve(response.resume().statusCode),
-      ).on("error", reject),
+      request(
+        httpUrl(server, `/segments?playlist=${origin.url}/i.m3u8`),
+        { agent, method: "POST" },
+        (response) => resolve(response.resume().statusCode),
+      )
+        .on("error", reject)
+        .end(JSON.stringify(body)),
     );
   });
   assert.deepEqual(await Promise.all(statuses), Array(200).fill(200));

@@ -30,7 +30,7 @@ test("until a track is watched the live manifest is empty, and nothing is hashed
 
 test("a watched track is listed from the viewers' position on, each segment for one download", async (t) => {
   const live = await broadcaster(t, renditions());
-  assert.equal((await live.play(MASTER, "/live/mid/s18.m4s")).isLive, true);
+  assert.deepEqual((await live.play(MASTER, "/live/mid/s18.m4s")).paths, ["/live/mid/s18.m4s"]);
   assert.deepEqual(await live.listed(MASTER, WATCHED), files("mid", 18, 20));
   await live.play(MASTER, "/live/mid/s17.m4s");
   await live.advance(3, [MASTER], WATCHED);
@@ -114,19 +114,19 @@ test("a viewer who joined before anything was hashed leaves when the stream's by
   );
 });
 
-test("a segment that our copy of a live playlist does not have yet gets an empty list", async (t) => {
-  const live = await broadcaster(t, renditions());
-  assert.deepEqual(await live.play(MASTER, "/live/lo/s20.m4s"), { isLive: true, segments: [], paths: [] });
+test("a segment that neither our copy of a live playlist nor the origin has yet gets an empty list", async (t) => {
+  const live = await broadcaster(t, (url, edge) => renditions()(url, edge) ?? 404);
+  assert.deepEqual((await live.play(MASTER, "/live/lo/s20.m4s")).paths, []);
 });
 
 test("a viewer far behind the live edge gets segment lists, with what was hashed at the edge", async (t) => {
   const dvr = renditions((edge) => sliding(edge, (n) => `s${n}.m4s`, { length: 500 }));
   const live = await broadcaster(t, dvr, { options: { manifestLiveSegments: 3 } });
   live.air.edge = 200;
-  const far = await live.play(MASTER, "/live/lo/s5.m4s");
-  assert.deepEqual([far.isLive, far.paths], [true, [5, 6, 7, 8].map((n) => `/live/lo/s${n}.m4s`)]);
+  const far = await live.play(MASTER, "/live/lo/s5.m4s", { sequence: 5 });
+  assert.deepEqual(far.paths, ["/live/lo/s5.m4s"]);
   await live.advance(2, [MASTER], WATCHED);
-  assert.equal(live.sent(/m4s/).length, 4, "nobody watches the live edge");
+  assert.equal(live.sent(/m4s/).length, 1, "nobody watches the live edge");
   await live.play(MASTER, "/live/lo/s201.m4s");
   await live.manifest(MASTER, WATCHED);
   await live.advance(8, [MASTER], WATCHED);
@@ -139,22 +139,26 @@ test("after an encoder restart, a DVR window has no hash of the broadcast before
   const dvr = renditions((edge) => sliding(edge, (n) => `s${n}.m4s`, { length: 500 }));
   const live = await broadcaster(t, dvr, { hasValidators: false });
   live.air.edge = 40;
-  const [before] = (await live.play(MASTER, "/live/lo/s5.m4s")).segments;
+  const [before] = (await live.play(MASTER, "/live/lo/s5.m4s", { sequence: 5 })).segments;
   Object.assign(live.air, { edge: 0, take: "second" });
   // Nothing in these responses shows a change, so a segment is downloaded again after manifestMaxAgeMs.
   await live.advance(30);
-  const [after] = (await live.play(MASTER, "/live/lo/s5.m4s")).segments;
+  const [after] = (await live.play(MASTER, "/live/lo/s5.m4s", { sequence: 5 })).segments;
   assert.notDeepEqual(after?.root ?? assert.fail(), before?.root);
 });
 
 test("live segments that are byte ranges of a growing file come in segment lists", async (t) => {
-  const ranges = renditions((edge) => sliding(edge, (n) => `#EXT-X-BYTERANGE:100@${100 * n}\nall.mp4`));
+  const ranges = renditions((edge) => sliding(edge, (n) => `#EXT-X-BYTERANGE:2000@${2000 * n}\nall.mp4`));
   const live = await broadcaster(t, ranges);
-  const offsets = async (range: string) =>
-    (await live.play(MASTER, "/live/lo/all.mp4", { range })).segments.map(({ offset }) => offset);
-  assert.deepEqual(await offsets("1800-1899"), [1800, 1900]);
+  const offsets = async (sequence: number) => {
+    const range = { offset: 2000 * sequence, sizeBytes: 2000 };
+    return (await live.play(MASTER, "/live/lo/all.mp4", { range, sequence })).segments.map(
+      ({ offset }) => offset,
+    );
+  };
+  assert.deepEqual([await offsets(18), await offsets(19)], [[36_000], [38_000]]);
   await live.advance(1);
-  assert.deepEqual(await offsets("2000-2099"), [2000]);
+  assert.deepEqual(await offsets(20), [40_000]);
   assert.equal(live.sent(/all\.mp4/).length, 3);
 });
 
@@ -179,13 +183,15 @@ for (const hasValidators of [true, false])
     const live = await broadcaster(t, event, { hasValidators });
     await live.play(MASTER, "/live/lo/s18.m4s");
     await live.advance(3, [MASTER], WATCHED);
-    const list = await live.play(MASTER, "/live/lo/s18.m4s");
-    assert.deepEqual([list.isLive, list.paths.length], [false, 4]);
+    for (const path of files("lo", 18, 22).slice(1))
+      assert.deepEqual((await live.play(MASTER, `/${path}`, { live: false })).paths, [`/${path}`]);
     assert.deepEqual(await live.listed(MASTER, WATCHED), []);
     assert.equal(live.sent(/m4s/).length, hasValidators ? 4 : 5);
     Object.assign(live.air, { edge: 2, take: "second" });
     await live.advance(1, [MASTER], WATCHED);
-    assert.equal((await live.play(MASTER, "/live/lo/s2.m4s")).isLive, true);
+    assert.deepEqual((await live.play(MASTER, "/live/lo/s2.m4s", { sequence: 2 })).paths, [
+      "/live/lo/s2.m4s",
+    ]);
     assert.ok((await live.listed(MASTER, WATCHED)).every((path) => /s[0-2]\./.test(path)));
     assert.ok((await live.listed(MASTER, WATCHED)).includes("live/lo/s2.m4s"));
   });
@@ -209,15 +215,18 @@ test("a request for the watched tracks of a recording hashes nothing", async (t)
 });
 
 test("the log says once when viewers' segments have session names that no rule covers", async (t) => {
-  const live = await broadcaster(
-    t,
-    renditions((edge) => sliding(edge, (n) => `media_w1_${n}.ts`)),
-  );
-  for (let n = 0; n < 10; n++) {
-    const segment = `${live.site}/live/lo/media_w2_${n}.ts`;
-    const { status } = await live.call("/segments", { playlist: live.site + MASTER, segment, viewer: "a" });
-    assert.equal(status, 404);
-  }
+  const playlists = renditions((edge) => sliding(edge, (n) => `media_w1000001_${n}.ts`));
+  const live = await broadcaster(t, (url, edge) => playlists(url, edge) ?? url.pathname.replace(/_w\d+/, ""));
+  for (let n = 10; n < 20; n++)
+    for (const viewer of ["w2000002", "w3000003"]) {
+      const url = `${live.site}/live/lo/media_${viewer}_${n}.ts`;
+      const [wanted, first] = [[{ url, sequence: n }], [{ url, root: `of ${n}` }]];
+      await live.call(
+        "/segments",
+        { playlist: live.site + MASTER },
+        { viewer, live: true, connected: true, waiting: true, wanted, first, loaded: [] },
+      );
+    }
   const told = live.warnings.filter((line) => line.includes("--manifest-ignore-path"));
-  assert.deepEqual([told.length, live.sent(/\.ts/)], [1, []]);
+  assert.equal(told.length, 1);
 });

@@ -123,10 +123,9 @@ test("a cookie that a playlist sets admits the viewers of that playlist, and no 
 test("an excluded title or prefix is never requested, on any route", async (t) => {
   const origin = await cdn(t, byPath);
   const manifestExclude = [`${origin.url}/private/`, `${origin.url}/film.m3u8`];
-  const { postSecond, failure, get } = await titleStage(t, [origin.url], { manifestExclude });
+  const { postSecond, get } = await titleStage(t, [origin.url], { manifestExclude });
   assert.equal(await postSecond(["/private/0.ts?token=1"]), "403 resource-excluded");
   assert.equal(await postSecond(["/0.ts"], { playlist: "/film.m3u8?token=1" }), "403 resource-excluded");
-  assert.equal(await failure("/film.m3u8", "/0.ts"), "403 resource-excluded");
   assert.equal((await get("/manifest", { url: `${origin.url}/private/0.ts` })).status, 403);
   assert.deepEqual(origin.requests, []);
 });

@@ -62,7 +62,7 @@ test("a replaced recording is noticed in all its renditions, also when a segment
   for (const edition of ["the second", "and the third"]) {
     state.edition = edition;
     clock.pass(500);
-    if (edition === "the second") await list("/master.m3u8", "/high/1.ts");
+    if (edition === "the second") await list(["/high/1.ts"]);
     assert.deepEqual(
       (await resources()).map(({ sizeBytes }) => sizeBytes),
       Array(15).fill(edition.length),

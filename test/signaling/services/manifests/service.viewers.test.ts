@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { PUBLIC_HEADER } from "#sdk/content/segment-query.ts";
 import { mpd, period, timeline } from "../../../support/signaling/reader-stage.ts";
 import { cdn, hashOf, multivariant, titleStage, vod } from "../../../support/signaling/title-stage.ts";
 
@@ -25,7 +26,7 @@ const KINDS: Record<string, (viewer: string) => readonly [folder: string, own: s
 
 for (const [kind, urlsOf] of Object.entries(KINDS))
   for (const file of ["main.m3u8", "main.mpd"])
-    test(`the default cache holds 1,500 pages that request lists by GET, and each is checked by their own URLs: ${kind}, ${file}`, async (t) => {
+    test(`the default cache holds 1,500 viewers whose playlists it reads, and each is checked by their own URLs: ${kind}, ${file}`, async (t) => {
       let isExpired = false;
       const origin = await cdn(t, ({ pathname, search }) => {
         const query = search.startsWith("?auth") ? search : "";
@@ -36,11 +37,13 @@ for (const [kind, urlsOf] of Object.entries(KINDS))
           ? MPD(query)
           : multivariant([`a/i.m3u8${search}`, `b/i.m3u8${search}`]);
       });
-      const { service, hashes } = await titleStage(t, [origin.url], options);
+      const { service, hashes, ask } = await titleStage(t, [origin.url], options);
       const play = async (viewer: string, path: string) => {
         const [folder, own, query] = urlsOf(viewer);
-        const [first] = await hashes(`${folder}/${file}${own}`, folder + path + query, { viewer });
-        assert.equal(first, hashOf(path));
+        const naming = { viewer, playlist: `${folder}/${file}${own}` };
+        const url = origin.url + folder + path + query;
+        assert.equal((await ask([], { ...naming, public: { url } })).headers[PUBLIC_HEADER], "1");
+        assert.deepEqual(await hashes([url], naming), [hashOf(path)]);
         assert.ok(origin.requests.some(({ url }) => url === folder + path + query));
       };
       await play("ann", "/a/300.ts");
@@ -58,13 +61,18 @@ test("titles beyond the cache evict the least recently used, which are read agai
     pathname.endsWith("m3u8") ? vod(20, (n) => `${hashOf(pathname + n).repeat(n ? 1 : 0)}${n}.ts`) : pathname,
   );
   const manifestSegmentCacheBytes = 100_000;
-  const { service, names } = await titleStage(t, [origin.url], {
+  const { service, ask } = await titleStage(t, [origin.url], {
     ...options,
     manifestSegmentCacheBytes,
     manifestCacheBytes: 1000,
   });
-  const play = async (n: number) =>
-    assert.equal((await names(`/${n}/i.m3u8`, `/${n}/0.ts`))[0], `/${n}/0.ts`);
+  const play = async (n: number) => {
+    const { headers } = await ask([], {
+      playlist: `/${n}/i.m3u8`,
+      public: { url: `${origin.url}/${n}/0.ts` },
+    });
+    assert.equal(headers[PUBLIC_HEADER], "1");
+  };
   for (let n = 0; n < 30; n++) await play(n);
   assert.ok(service.load().cacheBytes <= manifestSegmentCacheBytes);
   for (const n of [25, 0]) await play(n);
@@ -73,10 +81,8 @@ test("titles beyond the cache evict the least recently used, which are read agai
 });
 
 test("without validators, a parameter that nobody declared keeps viewers' hashes apart", async (t) => {
-  const site = ({ pathname, search }: URL) =>
-    pathname.endsWith("m3u8") ? vod(1, (n) => `${n}.ts${search}`) : search;
-  const origin = await cdn(t, site, { etagOf: () => undefined });
+  const origin = await cdn(t, ({ search }) => search, { etagOf: () => undefined });
   const { hashes } = await titleStage(t, [origin.url]);
   for (const query of ["?user=1", "?user=2", "?expires=1", "?expires=2", "?token=1&u=1", "?token=1&u=2"])
-    assert.deepEqual(await hashes(`/i.m3u8${query}`, `/0.ts${query}`), [hashOf(query)]);
+    assert.deepEqual(await hashes([`/0.ts${query}`]), [hashOf(query)]);
 });

@@ -10,7 +10,7 @@ import {
   type StoredDigest,
 } from "#signaling/services/manifests/digests/digest-store.ts";
 import { httpUrl, runningServer } from "#test/support/signaling/running-server.ts";
-import { cdn, hashOf, storeFolder, titleStage, vod } from "#test/support/signaling/title-stage.ts";
+import { cdn, hashOf, paths, storeFolder, titleStage } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { sampleOf } from "../../../../support/signaling/figures.ts";
 
@@ -82,9 +82,9 @@ test("the store stays within its size: the least recently used go, and a crash's
 test("with a folder that cannot be written the service works, counts it and warns once", async (t) => {
   const manifestStore = join(storeFolder(t), "a-file");
   writeFileSync(manifestStore, "");
-  const origin = await cdn(t, ({ pathname }) => (pathname === "/index.m3u8" ? vod(4) : pathname));
+  const origin = await cdn(t, ({ pathname }) => pathname);
   const { names, service, warnings } = await titleStage(t, [origin.url], { manifestStore });
-  assert.equal((await names("/index.m3u8", "/0.ts")).length, 4);
+  assert.equal((await names(paths(0, 4))).length, 4);
   await service.stop();
   assert.equal(sampleOf(service, "rivulet_manifest_store_errors_total"), 4);
   assert.equal(warnings.filter((line) => line.includes("--manifest-store")).length, 1);
@@ -93,14 +93,10 @@ test("with a folder that cannot be written the service works, counts it and warn
 test("a segment that was replaced while the server was down is hashed again, and the store has no URL", async (t) => {
   const manifestStore = storeFolder(t);
   const bytes = ["a", "b", "c", "d"];
-  const origin = await cdn(t, ({ pathname, search }) =>
-    pathname === "/index.m3u8" ? vod(4, (n) => `${n}.ts${search}`) : bytes[Number(pathname[1])],
-  );
+  const origin = await cdn(t, ({ pathname }) => bytes[Number(pathname[1])]);
   for (const run of [1, 2]) {
     const { hashes, service } = await titleStage(t, [origin.url], { manifestStore });
-    const list = () => hashes(`/index.m3u8?token=secret${run}`, "/0.ts");
-    assert.ok((await list()).every((hash) => bytes.map(hashOf).includes(hash)));
-    assert.deepEqual(await list(), bytes.map(hashOf));
+    assert.deepEqual(await hashes(paths(0, 4, (n) => `/${n}.ts?token=secret${run}`)), bytes.map(hashOf));
     await service.stop();
     bytes[2] = "new";
   }
@@ -122,16 +118,21 @@ test("the default folder is systemd's, or else the user's cache folder", () => {
 
 test("a server serves segment lists below its base path, and has stored their hashes when it is closed", async (t) => {
   const manifestStore = storeFolder(t);
-  const origin = await cdn(t, ({ pathname }) => (pathname === "/index.m3u8" ? vod(1) : pathname));
+  const origin = await cdn(t, ({ pathname }) => pathname);
   const options = { origins: [origin.url], manifestAllowPrivate: true, basePath: "/rivulet" };
   const server = await runningServer(t, { ...options, manifestStore, manifestStoreBytes: 2 ** 30 });
-  const query = new URLSearchParams({
-    playlist: `${origin.url}/index.m3u8`,
-    segment: `${origin.url}/0.ts`,
-    viewer: "a",
-  });
-  const listed = async () =>
-    (await (await fetch(httpUrl(server, `/rivulet/segments?${query}`))).json()).segments.length > 0;
+  const url = httpUrl(server, `/rivulet/segments?playlist=${origin.url}/index.m3u8`);
+  const listed = async () => {
+    const wanted = [{ url: `${origin.url}/0.ts` }];
+    const body = JSON.stringify({
+      viewer: crypto.randomUUID(),
+      connected: true,
+      waiting: true,
+      wanted,
+      loaded: [],
+    });
+    return (await (await fetch(url, { method: "POST", body })).json()).segments.length > 0;
+  };
   await waitFor(listed);
   await server.close();
   assert.equal(readdirSync(manifestStore, { recursive: true }).length, 2);

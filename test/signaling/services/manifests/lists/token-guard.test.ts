@@ -92,16 +92,29 @@ test("without a token for the title there is no hash, cached or not, and the ori
 });
 
 test("a segment list needs a token for its playlist, and has no segment of another title", async (t) => {
-  const { get, url, token } = await stage(t);
-  const list = (playlist: string, segment: string) =>
-    `/segments?playlist=${url(`/films/${playlist}/index.m3u8`)}&segment=${url(`/films/${segment}/a.ts`)}&viewer=${"1".repeat(32)}`;
-  const textOf = async (path: string, given: string) => (await get(path, given)).text();
+  const { origin, server, url, token } = await stage(t);
+  const list = (playlist: string, segment: string, given: string | undefined) => {
+    const wanted = [{ url: `${origin.url}/films/${segment}/a.ts` }];
+    return fetch(httpUrl(server, `/segments?playlist=${url(`/films/${playlist}/index.m3u8`)}`), {
+      method: "POST",
+      headers: given ? { authorization: `Bearer ${given}` } : {},
+      body: JSON.stringify({
+        viewer: crypto.randomUUID(),
+        connected: true,
+        waiting: true,
+        wanted,
+        loaded: [],
+      }),
+    });
+  };
+  const isListed = async (title: string, given: string) =>
+    (await (await list(title, title, given)).text()).includes('"root"');
   const all = await signedToken({});
-  await waitFor(async () => (await textOf(list("2", "2"), all)).includes("films/2/a.ts"));
-  assert.equal(await outcome(get(list("2", "2"), undefined)), "401 token-missing");
-  assert.equal(await outcome(get(list("2", "2"), token)), "403 content-not-allowed");
-  await waitFor(async () => (await textOf(list("1", "1"), token)).includes("films/1/a.ts"));
-  assert.doesNotMatch(await textOf(list("1", "2"), token), /"root"/);
+  await waitFor(() => isListed("2", all));
+  assert.equal(await outcome(list("2", "2", undefined)), "401 token-missing");
+  assert.equal(await outcome(list("2", "2", token)), "403 content-not-allowed");
+  await waitFor(() => isListed("1", token));
+  assert.equal(await outcome(list("1", "2", token)), "403 content-not-allowed");
 });
 
 test("pages may send the token across origins, and the public key needs none", async (t) => {

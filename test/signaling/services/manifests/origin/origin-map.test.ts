@@ -44,13 +44,12 @@ test("a mapped folder is hashed without a download, without --origins and withou
 
 test("a viewer whom the CDN refuses gets no digest from the mapped folder, on any route", async (t) => {
   const { origin, open, valid } = await signedCdn(t);
-  const { post, failure, get, clock } = await open();
+  const { post, get, clock } = await open();
   for (const token of ["ann", "bob"]) await post(signed(token, "0.ts", "1.ts", "2.ts"));
   valid.delete("bob");
   clock.pass(500);
   for (const query of ["", "?token=forged", "?token=bob"]) {
     assert.equal(await post([`/video/0.ts${query}`, `/video/1.ts${query}`]), "502 origin-failed", query);
-    assert.equal(await failure(`/video/i.m3u8${query}`, `/video/0.ts${query}`), "502 origin-failed");
     const manifest = await get("/manifest", { url: `${origin.url}/video/0.ts${query}` });
     assert.equal(manifest.status, 502);
   }

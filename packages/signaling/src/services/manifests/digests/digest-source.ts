@@ -277,12 +277,13 @@ function isOtherFile(one: URL, other: URL): boolean {
   return one.pathname.split("/").at(-1) !== other.pathname.split("/").at(-1);
 }
 
-function turnOf({ caller, waiters, name, isBulk, isUrgent, track, onBytes }: Lookup): Turn {
+function turnOf({ caller, waiters, name, folder, isBulk, isUrgent, track, onBytes }: Lookup): Turn {
   return {
     caller,
     addresses: waiters.addresses,
     lane: isBulk ? "manifests" : folderOf(name),
     isUrgent,
+    isKnown: Number.isFinite(folder.servedAtMs),
     isReserved: track !== undefined,
     onBytes,
   };

@@ -8,6 +8,8 @@ export interface Claim {
   /** Such as a title. */
   readonly lane: string;
   readonly isUrgent?: boolean | undefined;
+  /** The origin has served other files of its folder. In a full queue it displaces work for which that is not so. */
+  readonly isKnown?: boolean | undefined;
 }
 
 interface Waiting extends Claim {
@@ -48,7 +50,8 @@ export class FetchSlots {
     const address = this.#addressFor(claim);
     if (address !== undefined) return this.#start(work, claim.lane, address);
     const [owner = ""] = claim.addresses;
-    if (this.waiting >= this.#queued && !this.#dropFor(owner)) return QUEUE_FULL;
+    if (this.waiting >= this.#queued && !this.#dropFor(owner) && !(claim.isKnown && this.#dropUnknown()))
+      return QUEUE_FULL;
     return new Promise((resolve) => {
       const start: Waiting["start"] = (as) =>
         resolve(as === undefined ? QUEUE_FULL : this.#start(work, claim.lane, as));
@@ -90,9 +93,18 @@ export class FetchSlots {
   #dropFor(address: string): boolean {
     let [greediest, most] = ["", this.#waitingByAddress.of(address) + 1];
     for (const [other, count] of this.#waitingByAddress) if (count > most) [greediest, most] = [other, count];
+    return this.#dropNewest(({ owner }) => owner === greediest);
+  }
+
+  #dropUnknown(): boolean {
+    return this.#dropNewest(({ isKnown }) => !isKnown);
+  }
+
+  /** Work that several addresses wait for stays. */
+  #dropNewest(mayDrop: (waiting: Waiting) => boolean): boolean {
     const at = this.#queue
-      .map(({ owner, addresses }) => addresses.size === 1 && owner)
-      .lastIndexOf(greediest);
+      .map((waiting) => waiting.addresses.size === 1 && mayDrop(waiting))
+      .lastIndexOf(true);
     if (at >= 0) this.#remove(at)?.start(undefined);
     return at >= 0;
   }

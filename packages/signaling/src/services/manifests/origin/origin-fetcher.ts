@@ -6,16 +6,14 @@ import type { Caller } from "../common/caller.ts";
 import type { Clock } from "../common/clock.ts";
 import { type Failure, failed } from "../common/failure.ts";
 import type { AllowedOrigins } from "./allowed-origins.ts";
-import { OriginSlots } from "./fetch-slots.ts";
+import { type Claim, OriginSlots } from "./fetch-slots.ts";
 import type { OriginClient, OriginRequest, OriginResponse } from "./origin-client.ts";
 
 /** How a fetch takes its turn. */
-export interface Turn {
+export interface Turn extends Omit<Claim, "addresses"> {
   readonly caller: Caller;
   /** See `Claim`. By default the caller alone waits. */
   readonly addresses?: ReadonlySet<string>;
-  readonly lane: string;
-  readonly isUrgent?: boolean | undefined;
   /** A live playlist has named it, or it is such a playlist. These have slots that no URL of a client's choice can take. */
   readonly isReserved?: boolean | undefined;
   /** Called with the number of bytes as they arrive. */
@@ -86,7 +84,16 @@ export class OriginFetcher {
     read: (count: (bytes: number) => void) => Promise<Result>,
   ): Promise<Result | Failure> {
     const { options, origins, scaleOf } = this.#parts;
-    const { caller, addresses = new Set([caller.address]), lane, isUrgent, isLight, isLocal, onBytes } = turn;
+    const {
+      caller,
+      addresses = new Set([caller.address]),
+      lane,
+      isUrgent,
+      isKnown,
+      isLight,
+      isLocal,
+      onBytes,
+    } = turn;
     const perAddress = options.manifestAddressBytesPerHour * (scaleOf?.(caller.address) ?? 1);
     const count = (bytes: number): void => {
       this.#spend(caller.address, bytes / perAddress);
@@ -95,7 +102,7 @@ export class OriginFetcher {
     };
     const start = async () => (isLight ? undefined : this.#refusal(caller, isLocal)) ?? read(count);
     const slots = (isLight ? this.#light : this.#downloads).of(origins.sourceOf(url), turn.isReserved);
-    return caller.charge() ?? slots.run(start, { addresses, lane, isUrgent });
+    return caller.charge() ?? slots.run(start, { addresses, lane, isUrgent, isKnown });
   }
 
   /** Set while a byte budget is used up. */
