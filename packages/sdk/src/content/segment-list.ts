@@ -6,7 +6,7 @@ const SEGMENT_LIST_VERSION = 1;
 export const MAX_LISTED_SEGMENTS = 64;
 
 /*
- * The manifest service's response for one segment of a title: the hashes of that segment, and of those that follow it.
+ * The hashes of the segments that a page has named, or of a live track's newest one, which the manifest service pushes.
  *
  *   { "rivuletSegments": 1,
  *     "live"?: true,
@@ -21,7 +21,7 @@ export interface SegmentList {
 }
 
 export interface ListedSegment extends FileHashes {
-  /** Absolute, and without the parts that differ between viewers. */
+  /** As it was requested. In a pushed list it is canonical. */
   readonly url: string;
   /** Set for a byte range of a file: its first byte. Sizes and hashes are those of the range. */
   readonly offset?: number | undefined;

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { type TestContext, test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import { bytesIn } from "#test/support/client/site.ts";
-import { openStreamSite, SEGMENT_BYTES, tracker } from "#test/support/client/stream-site.ts";
+import { openStreamSite, SEGMENT_BYTES } from "#test/support/client/stream-site.ts";
 import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { seedsOf } from "#test/support/seeds.ts";
 import { serve } from "#test/support/signaling/manifest-stage.ts";
@@ -189,22 +189,6 @@ for (const [where, onServer, onPage] of [
     await bob.follow("/other/index.m3u8", other);
     assert.equal(bob.rivulet.stats.peerBytes, 2 * SEGMENT_BYTES);
   });
-
-test("with an older server, a page gets its segment lists by GET", async (t) => {
-  const { film, viewer } = await openStream(t, {});
-  const segments = film("/film");
-  const released: typeof tracker = (options) =>
-    tracker({
-      ...options,
-      onManifestService: (info, follow) =>
-        options.onManifestService?.(info && { ...info, named: false }, follow),
-    });
-  await viewer({}, { tracker: released }).load(FILM, segments);
-  const bob = viewer({}, { tracker: released });
-  await bob.follow(FILM, segments);
-  assert.equal(bob.rivulet.stats.peerBytes, 7 * SEGMENT_BYTES);
-  assert.ok(bob.serviceRequests().every((path) => path.includes("&segment=")));
-});
 
 test("viewers whom content steering moves to another CDN share there too, after one segment from it", async (t) => {
   const bytes = new Map<string, Uint8Array>();

@@ -21,7 +21,6 @@ test("the welcome has the service's origins and rules, and nothing without a ser
     origins,
     ignoreQuery,
     ignorePath,
-    named: true,
   });
   assert.equal((await welcomed(t, rules)).manifests, undefined);
 });

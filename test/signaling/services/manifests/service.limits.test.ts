@@ -36,13 +36,15 @@ test("a URL that was encoded twice is reported, and one file written in two ways
   assert.deepEqual(pathsOf(await manifest("/a+b", "/a%2Bb")), ["a+b"]);
 });
 
-test("only GET is served, only at the service's paths", async (t) => {
+test("each of the service's paths has its methods, and no other path is served", async (t) => {
   const { ask, service } = await stage(t, { files: { "/a": "a" } });
   const post = await ask(["/a"], { method: "POST" });
   assert.deepEqual(
     [post.status, codeOf(post.body), post.headers.allow],
     [405, "method-not-allowed", "GET, HEAD, OPTIONS"],
   );
+  const put = await ask([], { method: "PUT", path: "/segments" });
+  assert.deepEqual([put.status, put.headers.allow], [405, "POST, OPTIONS"]);
   const call = { method: "GET", query: "", headers: {}, address: "" };
   for (const path of ["/", "/manifests", "/manifest/", "/healthz"])
     assert.equal(service.respond({ ...call, path }), undefined, path);

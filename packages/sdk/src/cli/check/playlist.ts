@@ -82,7 +82,7 @@ function withHashableRange({ url, range }: Segment): Segment {
   return { url, range: range && { ...range, sizeBytes: Math.max(range.sizeBytes, MIN_RANGE_BYTES) } };
 }
 
-export function rangeText({ offset, sizeBytes }: NonNullable<Segment["range"]>): string {
+function rangeText({ offset, sizeBytes }: NonNullable<Segment["range"]>): string {
   return `${offset}-${offset + sizeBytes - 1}`;
 }
 

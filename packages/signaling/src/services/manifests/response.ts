@@ -114,11 +114,15 @@ export function failureResponse({ code, message }: Failure): ManifestResponse {
   const status = statusOf(code);
   const headers = {
     ...JSON_HEADERS,
-    ...(status === 405 && { allow: "GET, HEAD, OPTIONS" }),
     ...(status === 401 && { "www-authenticate": "Bearer" }),
     ...((status === 503 || status === 429) && { "retry-after": RETRY_AFTER_SECONDS }),
   };
   return { status, headers, body: Buffer.from(JSON.stringify({ code, message })) };
+}
+
+export function wrongMethod(path: string, methods: readonly string[]): ManifestResponse {
+  const response = failureResponse(failed("method-not-allowed", `Request ${path} with ${methods[0]}.`));
+  return { ...response, headers: { ...response.headers, allow: [...methods, "OPTIONS"].join(", ") } };
 }
 
 export const PREFLIGHT: ManifestResponse = {

@@ -8,7 +8,7 @@ const STATUSES = {
   // invalid requests
   "method-not-allowed": 405, // The method is not supported. Use GET, or POST for `/segments`.
   "origin-not-allowed": 403, // The page's origin is not allowed. Add it to `allowOrigins`.
-  "url-missing": 400, // The query has no `url`, `playlist` or `segment`. Add it.
+  "url-missing": 400, // The query has no `url` or `playlist`. Add it.
   "url-malformed": 400, // A `url` cannot be listed. Pass an absolute, URL-encoded HTTP(S) URL.
   "too-many-urls": 400, // The query has too many URLs. Raise `manifestMaxUrls`.
   "several-origins": 400, // The files are on different origins. Request one manifest per origin.
@@ -18,7 +18,6 @@ const STATUSES = {
   "resource-excluded": 403, // `manifestExclude` names the playlist or segment. Ignore it.
   "links-missing": 404, // The requested chain entries have expired. Ignore it: the page reloads the manifest.
   "query-malformed": 400, // A parameter or the body is invalid. See contributing/protocol/segments.md.
-  "segment-unknown": 404, // The server's playlist lacks it. Set `manifestIgnoreQuery` or `manifestIgnorePath`.
   // access control
   "token-missing": 401, // `manifestRequireToken` is set, and there is no token. Set the page's `token` and `authHeaders`.
   "token-invalid": 401, // The token's signature, audience or claims are wrong. Correct the issuer.

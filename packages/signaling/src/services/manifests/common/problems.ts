@@ -30,7 +30,6 @@ const REPORTED: Partial<Record<FailureCode, "host" | "folder">> = {
   "origin-map-mismatch": "host",
   "too-many-bytes": "host",
   "too-many-fetches": "host",
-  "segment-unknown": "host",
 };
 
 /** Why streams are not shared: each cause is logged once, and listed for the status page. */

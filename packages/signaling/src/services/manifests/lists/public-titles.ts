@@ -19,6 +19,7 @@ export async function isPublic(
   if (origins.read(playlist.href).type !== "allowed") return undefined;
   const playhead = { playlist, viewer, segment: segment.url, offset: segment.range?.offset };
   const found = await positions.find(playhead, { ...caller, session: undefined });
+  if (!found) return false;
   if (found.type === "position") return !found.isLive;
   return isOfOrigin(found) && !isOutage(found) ? false : undefined;
 }
