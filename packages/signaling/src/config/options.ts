@@ -487,7 +487,6 @@ const OPTION_TABLE = {
   /** Size of all resources of one manifest together, bytes. */
   manifestMaxTotalBytes: {
     ...size,
-    // A feature film with all its renditions; its manifest fits into the cache.
     default: 12 * 1024 * MIB,
     help: "maximum total size of a hash manifest's files",
   },
@@ -498,8 +497,6 @@ const OPTION_TABLE = {
     max: 64 * MIB,
     help: "maximum size of one playlist",
   },
-  /** Segments in the manifest of a VOD or ended stream. */
-  manifestMaxSegments: { ...count, default: 25_000, help: "segments of a VOD or ended stream" },
   /** Media playlists of one multivariant playlist; the rest is left out. */
   manifestMaxRenditions: {
     ...count,

@@ -253,37 +253,35 @@ test("an uploaded multivariant playlist neither adds to a channel nor joins two"
 });
 
 for (const hasValidators of [true, false])
-  test(`an event's recording lists all segments without fetching one again, ${hasValidators ? "with" : "without"} validators`, async (t) => {
+  test(`an event's recording has its hashes without another download, and the next broadcast has its own, ${hasValidators ? "with" : "without"} validators`, async (t) => {
     const event = only((_, edge) =>
       sliding(Math.min(edge, 26), (n) => `s${n}.ts`, { length: 99, ended: edge > 25 }),
     );
     const live = await broadcaster(t, event, { hasValidators, options: { manifestLiveSegments: 3 } });
     await live.streamOf(REAL);
     await live.advance(6, [REAL]);
-    const recording = await live.manifest(REAL);
-    assert.deepEqual(
-      [recording.live, recording.isVolatile, recording.resources.length],
-      [undefined, true, 26],
-    );
-    assert.equal(live.sent(/\.ts$/).length, 26);
+    const downloads = live.sent(/\.ts$/).length;
+    const [recorded] = (await live.play(REAL, new URL("s20.ts", live.site + REAL).href, { live: false }))
+      .segments;
+    assert.ok(recorded);
+    assert.equal(live.sent(/\.ts$/).length, downloads);
     Object.assign(live.air, { edge: 2, take: "second" });
     await live.advance(1);
     const next = await live.manifest(REAL);
     assert.ok(next.live);
     assert.equal(next.resources.length, 3);
-    assert.ok(next.resources.every(({ root }) => String(root) !== String(recording.resources[0]?.root)));
+    assert.ok(next.resources.every(({ root }) => String(root) !== String(recorded.root)));
   });
 
 for (const hasValidators of [true, false])
   test(`a recording of a broadcast that nobody followed has no hash of the one before, ${hasValidators ? "with" : "without"} validators`, async (t) => {
     const event = only((_, edge) => sliding(20, (n) => `s${n}.ts`, { length: 99, ended: edge === 99 }));
     const live = await broadcaster(t, event, { hasValidators });
-    const [before] = (await live.manifest(REAL)).resources;
+    const before = (await live.manifest(REAL)).resources[0] ?? assert.fail();
     await live.advance(50);
     Object.assign(live.air, { edge: 99, take: "second" });
-    const { resources } = await live.manifest(REAL);
-    assert.equal(resources.length, 20);
-    assert.ok(resources.every(({ root }) => String(root) !== String(before?.root)));
+    const [after] = (await live.play(REAL, `/${before.path}`, { live: false })).segments;
+    assert.notDeepEqual(after?.root ?? assert.fail(), before.root);
   });
 
 for (const hasValidators of [true, false])

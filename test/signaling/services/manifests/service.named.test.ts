@@ -130,22 +130,21 @@ test("an excluded title or prefix is never requested, on any route", async (t) =
   assert.deepEqual(origin.requests, []);
 });
 
-for (const ended of [true, false])
-  test(`/manifest lists a ${ended ? "VOD" : "live"} stream and not its advert, wherever that stands`, async (t) => {
-    const adverts = await cdn(t, byPath);
-    const origin = await cdn(t, (url) => {
-      if (!url.pathname.endsWith("m3u8")) return byPath(url);
-      const uris = ["0.ts", "1.ts", "2.ts"];
-      uris.splice(Number(url.search.slice(1)), 0, `${adverts.url}/ad.ts`);
-      return mediaPlaylist(uris, { ended });
-    });
-    for (const at of [0, 1, 3]) {
-      const { get } = await titleStage(t, [origin.url, adverts.url]);
-      const { body } = await get("/manifest", { url: `${origin.url}/index.m3u8?${at}` });
-      const manifest = parseManifest(Buffer.from(body).toString());
-      assert.deepEqual([manifest.base, pathsOf(manifest)], [`${origin.url}/`, ["0.ts", "1.ts", "2.ts"]]);
-    }
+test("/manifest lists a live stream and not its advert, wherever that stands", async (t) => {
+  const adverts = await cdn(t, byPath);
+  const origin = await cdn(t, (url) => {
+    if (!url.pathname.endsWith("m3u8")) return byPath(url);
+    const uris = ["0.ts", "1.ts", "2.ts"];
+    uris.splice(Number(url.search.slice(1)), 0, `${adverts.url}/ad.ts`);
+    return mediaPlaylist(uris);
   });
+  for (const at of [0, 1, 3]) {
+    const { get } = await titleStage(t, [origin.url, adverts.url]);
+    const { body } = await get("/manifest", { url: `${origin.url}/index.m3u8?${at}` });
+    const manifest = parseManifest(Buffer.from(body).toString());
+    assert.deepEqual([manifest.base, pathsOf(manifest)], [`${origin.url}/`, ["0.ts", "1.ts", "2.ts"]]);
+  }
+});
 
 test("a viewer with a signature adds under 5 kB to the caches", async (t) => {
   const origin = await cdn(t, byPath);

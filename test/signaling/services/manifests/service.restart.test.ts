@@ -73,32 +73,17 @@ test("names that are used in turn are hashed again, each when its turn has come"
   assert.deepEqual(sizesOf(await listed(3)), [RED, RED, BLUE]);
 });
 
-for (const [how, { wasFollowed, to, ended }] of Object.entries({
-  "a recording is live again": { wasFollowed: false, to: 3, ended: false },
-  "a recording is replaced by a shorter one": { wasFollowed: false, to: 3, ended: true },
-  "a recording is replaced by one with the same names": { wasFollowed: false, to: 8, ended: true },
-  "a followed stream has ended and begins again": { wasFollowed: true, to: 3, ended: false },
-}))
-  test(`when ${how}, the next manifest is of the new broadcast`, async (t) => {
-    const { air, listed, manifest, clock } = await encoder(t);
-    air(RED, 0, 8, { ended: !wasFollowed });
-    await listed(8);
-    air(RED, 0, 8, { ended: true });
-    clock.pass(500);
-    await listed(8);
-    air(BLUE, 0, to, { ended });
-    clock.pass(500);
-    assert.ok(!sizesOf(await manifest()).includes(RED));
-    assert.deepEqual(new Set(sizesOf(await listed(to))), new Set([BLUE]));
-  });
-
-test("a recording is volatile unless its playlist is of the type VOD", async (t) => {
-  const { air, manifest, clock } = await encoder(t);
-  air(RED, 0, 2, { ended: true });
-  assert.equal((await manifest()).isVolatile, true);
-  air(RED, 0, 2, { ended: true, head: "#EXT-X-PLAYLIST-TYPE:VOD\n" });
-  clock.pass(60_000);
-  assert.equal((await manifest()).isVolatile, undefined);
+test("when a stream has ended and begins again, the next manifest is of the new broadcast", async (t) => {
+  const { air, listed, manifest, clock } = await encoder(t);
+  air(RED, 0, 8);
+  await listed(8);
+  air(RED, 0, 8, { ended: true });
+  clock.pass(500);
+  await assert.rejects(manifest(), /playlist-not-live/);
+  air(BLUE, 0, 3);
+  clock.pass(500);
+  assert.ok(!sizesOf(await manifest()).includes(RED));
+  assert.deepEqual(new Set(sizesOf(await listed(3))), new Set([BLUE]));
 });
 
 test("a live segment that was missing is requested again after half a second", async (t) => {
@@ -122,7 +107,7 @@ for (const [fault, waitMs] of [
   [{ retryAfter: "-1" }, 10_000],
 ] as const)
   test(`after Retry-After: ${fault.retryAfter} the origin is left alone for ${waitMs} ms`, async (t) => {
-    const files = { "/a.bin": "a", "/a.m3u8": mediaPlaylist(["a.bin"], { ended: true }) };
+    const files = { "/a.bin": "a", "/a.m3u8": mediaPlaylist(["a.bin"]) };
     for (const path of Object.keys(files)) {
       const { origin, failure, manifest, clock } = await stage(t, { files });
       origin.faults.set(path, { ...fault, status: 503, times: 1 });

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
 import { parseManifest } from "#sdk/content/manifest.ts";
-import { channel, media, names, segment } from "../../../support/signaling/channel-stage.ts";
+import { channel, names, segment } from "../../../support/signaling/channel-stage.ts";
 import { mediaPlaylist, pathsOf, serve, stage } from "../../../support/signaling/manifest-stage.ts";
+import { mpd, NUMBERED, period } from "../../../support/signaling/reader-stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 test("all renditions of a multivariant playlist are in one stream, and their initialization sections stay", async (t) => {
@@ -50,7 +49,7 @@ test("all renditions of a multivariant playlist are in one stream, and their ini
   assert.equal(live.service.load().playlists, 2);
 });
 
-test("a VOD stream with many subtitles has its video and audio listed, and the log names what is left out, once", async (t) => {
+test("a stream with many subtitles has its video and audio listed, and the log names what is left out, once", async (t) => {
   const film = await stage(t, { options: { manifestMaxRenditions: 3, manifestMaxAgeMs: 1000 } });
   const { files } = film.origin;
   const cluster = await serve(t, (_request, response) => response.end());
@@ -65,12 +64,12 @@ test("a VOD stream with many subtitles has its video and audio listed, and the l
   ];
   files.set("/master.m3u8", Buffer.from(master.join("\n")));
   for (const folder of [...languages, "sound", "video"]) {
-    files.set(`/${folder}/index.m3u8`, Buffer.from(mediaPlaylist(["s0.ts"], { ended: true })));
+    files.set(`/${folder}/index.m3u8`, Buffer.from(mediaPlaylist(["s0.ts"])));
     files.set(`/${folder}/s0.ts`, segment(folder.length));
   }
   for (let time = 0; time < 2; time++) {
     const listed = pathsOf(await film.manifest("/master.m3u8"));
-    assert.deepEqual(listed, ["en/s0.ts", "sound/s0.ts", "video/s0.ts"]);
+    assert.deepEqual(listed.sort(), ["en/s0.ts", "sound/s0.ts", "video/s0.ts"]);
     film.clock.pass(1000);
   }
   assert.equal(film.origin.log.requests("/master.m3u8").length, 2);
@@ -93,7 +92,7 @@ test("a playlist is known by its type, too, and is not listed among files", asyn
   const site = await serve(t, (request, response) => {
     const path = request.url?.split("?")[0] ?? "";
     response.setHeader("content-type", types.get(path) ?? "video/mp2t");
-    response.end(path === "/video.php" ? mediaPlaylist(["s1.ts"], { ended: true }) : "bytes");
+    response.end(path === "/video.php" ? mediaPlaylist(["s1.ts"]) : "bytes");
   });
   const { manifest, failure, ask } = await stage(t, { alsoAllowed: [site] });
   assert.deepEqual(pathsOf(await manifest(`${site}/video.php?id=7`)), ["s1.ts"]);
@@ -101,55 +100,6 @@ test("a playlist is known by its type, too, and is not listed among files", asyn
   const among = await ask([`${site}/video.php?id=7`, `${site}/a.ts`]);
   assert.equal(among.headers["rivulet-left-out"], "1");
   assert.deepEqual(pathsOf(parseManifest(Buffer.from(among.body).toString())), ["a.ts"]);
-});
-
-test("a VOD stream whose segments are signed again with each reading of its playlist is fetched once", async (t) => {
-  let readings = 0;
-  const asked: string[] = [];
-  const site = await serve(t, (request, response) => {
-    const [path = "", query = ""] = request.url?.split("?") ?? [];
-    if (path === "/film.m3u8") {
-      readings += 1;
-      response.end(mediaPlaylist([`s1.ts?sig=${readings}`, `s2.ts?sig=${readings}`], { ended: true }));
-    } else {
-      if (request.method === "GET") asked.push(`${path} ${query}`);
-      response.end(path);
-    }
-  });
-  const { ask, clock } = await stage(t, { alsoAllowed: [site], options: { manifestIgnoreQuery: ["sig"] } });
-  const first = await ask([`${site}/film.m3u8`]);
-  clock.pass(60_000);
-  assert.deepEqual(await ask([`${site}/film.m3u8`]), first);
-  assert.equal(readings, 2);
-  // Without validators, one segment has to show that the new signature gets the same bytes.
-  assert.deepEqual(asked.sort(), ["/s1.ts sig=1", "/s1.ts sig=2", "/s2.ts sig=1"]);
-  clock.pass(3_600_000);
-  await ask([`${site}/film.m3u8`]);
-  assert.deepEqual(
-    asked.slice(3).sort(),
-    ["/s1.ts sig=3", "/s2.ts sig=3"],
-    "with a signature that is still good",
-  );
-});
-
-test("subtitles for which a VOD stream's manifest has no room are left out, and the video is listed", async (t) => {
-  const film = await stage(t, { options: { manifestMaxSegments: 5 } });
-  const { files } = film.origin;
-  const subtitles = '#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID="s",URI="text.m3u8"';
-  files.set(
-    "/master.m3u8",
-    Buffer.from(`#EXTM3U\n${subtitles}\n#EXT-X-STREAM-INF:BANDWIDTH=1\nvideo.m3u8\n`),
-  );
-  for (const [name, prefix] of [
-    ["video", "v"],
-    ["text", "t"],
-  ] as const) {
-    const segments = names(0, 3, prefix);
-    for (const one of segments) files.set(`/${one}`, segment(1));
-    files.set(`/${name}.m3u8`, Buffer.from(mediaPlaylist(segments, { ended: true })));
-  }
-  assert.deepEqual(pathsOf(await film.manifest("/master.m3u8")), names(0, 3, "v"));
-  assert.match(film.warnings.join("\n"), /1 playlist.*manifestMaxSegments.*\/text\.m3u8"\.$/);
 });
 
 test("segments whose URLs are made of a multivariant playlist's variables are listed, each time it is read", async (t) => {
@@ -184,23 +134,24 @@ test("keys, parts, what still grows, and what lies on origins that were not name
   assert.equal(headers.cookie, undefined);
 });
 
-test("all of a VOD stream is listed, once, and it is no live content: the same bytes for everybody", async (t) => {
-  const film = await stage(t, { files: { "/film.mpegts": readFileSync(join(media, "film.mpegts")) } });
-  film.origin.files.set("/film.m3u8", readFileSync(join(media, "film.m3u8")));
-  film.origin.files.set("/cut.m3u8", Buffer.from(mediaPlaylist(names(0, 30), { ended: true })));
-  for (let n = 0; n < 30; n++) film.origin.files.set(`/s${n}.ts`, segment(n));
-  const one = await film.manifest("/film.m3u8");
-  assert.deepEqual([pathsOf(one), one.live], [["film.mpegts"], undefined]);
-  const answers = await Promise.all(Array.from({ length: 10 }, () => film.ask(["/cut.m3u8"])));
-  assert.deepEqual(new Set(answers.map(({ headers }) => headers.etag)).size, 1);
-  assert.deepEqual(
-    pathsOf(parseManifest(Buffer.from(answers[0]?.body ?? []).toString())),
-    names(0, 30).sort(),
-  );
-  film.clock.pass(60_000);
-  assert.deepEqual(await film.ask(["/cut.m3u8"]), answers[0]);
-  assert.deepEqual(film.origin.log.requests("/s7.ts").length, 1);
-  assert.equal(film.origin.log.requests("/cut.m3u8").length, 2);
+test("a VOD playlist has no manifest: the error says what to remove, and no segment is fetched", async (t) => {
+  const documents: Record<string, string> = {
+    "/film.m3u8": mediaPlaylist(names(0, 3), { ended: true }),
+    "/film.mpd": mpd(period(NUMBERED)),
+    "/film.php": mpd(period(NUMBERED)),
+  };
+  const requested = new Set<string>();
+  const site = await serve(t, ({ url = "" }, response) => {
+    requested.add(url);
+    response.writeHead(200, { "content-type": "text/xml" }).end(documents[url]);
+  });
+  const { ask } = await stage(t, { alsoAllowed: [site] });
+  for (const path of Object.keys(documents)) {
+    const { status, body } = await ask([site + path]);
+    assert.equal(status, 400, path);
+    assert.match(Buffer.from(body).toString(), /playlist-not-live.*Remove `data-manifest`/);
+  }
+  assert.deepEqual([...requested], Object.keys(documents));
 });
 
 test("one address does not take all the places for live playlists, and gets another when one of its own is idle", async (t) => {
@@ -220,11 +171,10 @@ test("one address does not take all the places for live playlists, and gets anot
   assert.equal(await from("192.0.2.1", "/3.m3u8"), 200);
 });
 
-test("the limits of streams: playlists in all, renditions, segments of a VOD stream, bytes of a playlist", async (t) => {
+test("the limits of streams: playlists in all, renditions, bytes of a playlist", async (t) => {
   const options = {
     manifestMaxPlaylists: 2,
     manifestMaxRenditions: 1,
-    manifestMaxSegments: 3,
     manifestMaxPlaylistBytes: 1000,
     manifestIdleMs: 5000,
   };
@@ -235,10 +185,8 @@ test("the limits of streams: playlists in all, renditions, segments of a VOD str
     for (const name of names(0, 2, `${n}/`)) files.set(`/${name}`, segment(1));
   }
   files.set("/master.m3u8", Buffer.from("#EXTM3U\n#EXT-X-STREAM-INF:\n0.m3u8\n#EXT-X-STREAM-INF:\n2.m3u8\n"));
-  files.set("/film.m3u8", Buffer.from(mediaPlaylist(names(0, 4), { ended: true })));
   files.set("/long.m3u8", Buffer.from(mediaPlaylist(names(0, 99))));
   files.set("/none.m3u8", Buffer.from("<html>"));
-  assert.equal(await live.failure("/film.m3u8"), "422 too-many-segments");
   assert.equal(await live.failure("/long.m3u8"), "422 resource-too-large");
   assert.equal(await live.failure("/none.m3u8"), "502 playlist-malformed");
   assert.equal(await live.failure("/missing.m3u8"), "404 resource-missing");

@@ -86,8 +86,8 @@ export function assemble(given: AssemblyParts) {
   });
   const positions = new PlaylistPositions({ ...parts, reader, cacheBytes: ofSegments });
   const viewerUrls = new ViewerUrls({ ...parts, cacheBytes: ofSegments / 2 });
-  const files = new FileManifests({ ...parts, digests, cacheBytes: ofManifests });
-  const streams = new StreamManifests({ ...parts, reader, digests, files, budget, cacheBytes: ofManifests });
+  const files = new FileManifests({ ...parts, digests, cacheBytes: 2 * ofManifests });
+  const streams = new StreamManifests({ ...parts, reader, digests, budget });
   const lists = new SegmentLists({ ...parts, reader, digests, playlists, liveTracks, budget, positions });
   return {
     ...parts,

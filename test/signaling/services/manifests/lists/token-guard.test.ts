@@ -23,7 +23,7 @@ async function stage(t: TestContext, options: Partial<SignalingOptions> = {}) {
   const files = new Map(
     ["1", "2"].flatMap((title) => [
       [`/films/${title}/a.ts`, bytesOf(`\0film ${title}`)],
-      [`/films/${title}/index.m3u8`, bytesOf(`${mediaPlaylist(["a.ts"])}\n#EXT-X-ENDLIST\n`)],
+      [`/films/${title}/index.m3u8`, bytesOf(mediaPlaylist(["a.ts"]))],
     ]),
   );
   const origin = await startTestOrigin({ files });

@@ -61,8 +61,8 @@ test("tracks keep their ids when URLs and measured bandwidths differ, and are fe
     ${session}/2.m3u8`;
   const [one, other] = [await open("/1.m3u8", multivariant(1)), await open("/2.m3u8", multivariant(2))];
   assert.deepEqual(
-    one.tracks.map(({ kind, bandwidth }) => `${kind} ${bandwidth}`),
-    ["audio undefined", "video 100", "video 150", "text undefined"],
+    one.tracks.map(({ kind, url }) => `${kind} ${url.pathname}`),
+    ["audio /1/a.m3u8", "video /1/1.m3u8", "video /1/2.m3u8", "text /1/s.m3u8"],
   );
   const ids = one.tracks.map(({ id }) => id);
   assert.deepEqual(
@@ -73,7 +73,7 @@ test("tracks keep their ids when URLs and measured bandwidths differ, and are fe
   assert.equal(origin.log.requests().length, 2);
   origin.files.set("/1/2.m3u8", bytesOf(mediaPlaylist(["a.ts"])));
   assert.deepEqual(
-    (await readAll(one)).map(({ track }) => track.bandwidth),
-    [150],
+    (await readAll(one)).map(({ track }) => track.url.pathname),
+    ["/1/2.m3u8"],
   );
 });

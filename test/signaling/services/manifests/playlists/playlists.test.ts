@@ -9,7 +9,7 @@ async function pathReader(t: TestContext) {
   const { read } = await readerStage(t);
   return async (uris: readonly string[], manifestIgnoreQuery: readonly string[] = []) => {
     const [reading = assert.fail()] = await read("/live/index.m3u8", mediaPlaylist(uris));
-    const { segments } = segmentsOf(reading, { ...DEFAULTS, manifestIgnoreQuery });
+    const { segments } = segmentsOf(reading, { ...DEFAULTS, manifestIgnoreQuery }, uris.length);
     return segments.map(({ path }) => path.replace("live/", ""));
   };
 }

@@ -13,6 +13,7 @@ const STATUSES = {
   "too-many-urls": 400, // The query has too many URLs. Raise `manifestMaxUrls`.
   "several-origins": 400, // The files are on different origins. Request one manifest per origin.
   "playlist-not-alone": 400, // A playlist is combined with other URLs. Request it alone.
+  "playlist-not-live": 400, // Only a live playlist has a hash manifest. Remove the page's `manifest` option.
   "playlist-unsupported": 400, // The MPD has only remote elements (XLink). Resolve them at the origin.
   "resource-origin-not-allowed": 403, // The file's origin is not allowed. Add it to `origins`.
   "resource-excluded": 403, // `manifestExclude` names the playlist or segment. Ignore it.
@@ -50,7 +51,7 @@ const STATUSES = {
   "content-encoded": 502, // The origin compresses the file unasked. Have it honour `Accept-Encoding`.
   "range-unsupported": 502, // The origin ignores `Range`. Enable range requests.
   "content-too-large": 422, // The files together are too large. Raise `manifestMaxTotalBytes`.
-  "too-many-segments": 422, // The first playlist has too many segments. Raise `manifestMaxSegments`.
+  "too-many-segments": 422, // A Representation of the MPD has too many segments or periods. Split the title.
   "playlist-malformed": 502, // The HLS playlist or MPD cannot be parsed. Check the packager's output.
   // errors of the server itself
   internal: 500, // A bug in the server. Report it with the server's log.

@@ -25,7 +25,7 @@ export class Folder {
   readonly #clock: Clock;
   readonly #repeats: Streak = { count: 0, atMs: 0 };
   readonly #rewrites: Streak = { count: 0, atMs: 0 };
-  /** By the address that has named the segment, or `ALL`. */
+  /** By the address that has named the segment. */
   readonly #rewritesBy = new CountMap();
 
   constructor(clock: Clock) {
@@ -39,8 +39,7 @@ export class Folder {
 
   /** The same URL has other bytes with each request. A client can cause that by naming a segment while it grows, but only for itself. */
   isUnstable(address: string): boolean {
-    const count = Math.max(this.#rewritesBy.of(address), this.#rewritesBy.of(ALL));
-    return Math.min(count, this.#lengthOf(this.#rewrites)) >= UNSTABLE_AFTER;
+    return Math.min(this.#rewritesBy.of(address), this.#lengthOf(this.#rewrites)) >= UNSTABLE_AFTER;
   }
 
   /** A conditional request got a 304. */
@@ -60,7 +59,7 @@ export class Folder {
     this.#extend(this.#repeats, BLIND_AFTER);
   }
 
-  /** A URL has other bytes than before. `foundBy`: an address or `ALL`, unless something explains it, such as a live stream's reuse of names. */
+  /** A URL has other bytes than before. `foundBy`: an address, unless something explains it, such as a live stream's reuse of names. */
   changed(foundBy?: string): void {
     this.changes++;
     this.changedAtMs = this.#clock.now();
@@ -88,8 +87,6 @@ const BLIND_AFTER = 2;
 const UNSTABLE_AFTER = 3;
 const HABIT_MS = 10 * minute;
 const MAX_FINDERS = 16;
-/** In place of an address, for what a playlist has named. */
-export const ALL = "all addresses";
 
 /** What a viewer's requests for one track have beyond their canonical URLs: a signature, a session, a site. */
 export interface Credential {

@@ -1,13 +1,16 @@
 import { isOtherSequence } from "@rivulet/sdk/content";
+import { minute } from "@rivulet/sdk/protocol";
 import { type Failure, RETRY_MS } from "../common/failure.ts";
 import { MAX_JOINS } from "../common/shared-work.ts";
 import { contradicts, hasValidator, tagOf } from "../origin/response-head.ts";
 import type { Lookup } from "./digest-source.ts";
 import type { DigestStore } from "./digest-store.ts";
-import { ALL, accept, type OriginHabits } from "./origin-habits.ts";
+import { accept, type OriginHabits } from "./origin-habits.ts";
 import { isSameDigest } from "./piece-digest.ts";
-import { fits, idOf, SEGMENT_MAX_AGE_MS, type Version, type VersionParts } from "./versions.ts";
+import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
 
+/** Segments do not change once they are in a playlist (RFC 8216 §6.2.1), and a VOD stream has many. */
+const SEGMENT_MAX_AGE_MS = 60 * minute;
 /** Of one name. With more, as with a watermark for each viewer, nothing can be shared anyway. */
 const MAX_VERSIONS = 4;
 
@@ -82,7 +85,8 @@ export class OriginVersions {
     const { clock, options } = this.#parts;
     const isBare = head?.fileBytes === undefined && !hasValidator(head?.validators);
     const checkedAtMs = Math.max(alike.hashedAtMs, folder.sampledAtMs);
-    if (isBare && mayDownload && clock.now() - checkedAtMs >= options.manifestMaxAgeMs) {
+    if (isBare && clock.now() - checkedAtMs >= options.manifestMaxAgeMs) {
+      if (!mayDownload) return undefined;
       folder.sampledAtMs = clock.now();
       return this.#download(lookup, { own: alike });
     }
@@ -142,7 +146,7 @@ export class OriginVersions {
 
   /** A URL's bytes are not those that it was given: they were replaced, or they were another URL's. */
   #wasWrong(
-    { via, folder, credential, kind, caller, isNamed }: Lookup,
+    { via, folder, credential, kind, caller }: Lookup,
     given: Version,
     now: Pick<Version, "validators">,
   ): void {
@@ -150,7 +154,7 @@ export class OriginVersions {
     if (hasValidator(now.validators) && !contradicts(given.validators, now.validators)) folder.misled();
     // One deployment changes many segments.
     if (given.changes === folder.changes)
-      folder.changed(kind === "vod" && given.via === via ? (isNamed ? caller.address : ALL) : undefined);
+      folder.changed(kind === "vod" && given.via === via ? caller.address : undefined);
   }
 
   /** What the segment had before its playlist named it. If the origin confirms that, it saves the download. */

@@ -1,4 +1,3 @@
-import { minute } from "@rivulet/sdk/protocol";
 import { type ByteCache, keyFor } from "../common/cache.ts";
 import type { Failure } from "../common/failure.ts";
 import type { SharedWork } from "../common/shared-work.ts";
@@ -6,9 +5,6 @@ import type { CachingParts } from "../origin/common-parts.ts";
 import type { DigestSource, Wanted } from "./digest-source.ts";
 import type { StoredDigest } from "./digest-store.ts";
 import type { Credential } from "./origin-habits.ts";
-
-/** Segments do not change once they are in a playlist (RFC 8216 §6.2.1), and a VOD stream has many. */
-export const SEGMENT_MAX_AGE_MS = 60 * minute;
 
 /** The bytes that one download had. */
 export interface Version extends StoredDigest {

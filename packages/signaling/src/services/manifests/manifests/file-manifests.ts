@@ -37,14 +37,7 @@ interface ListedResource {
   readonly resource: Digested;
 }
 
-interface Header {
-  readonly origin: string;
-  /** See `Manifest.isVolatile`. */
-  readonly isVolatile?: boolean;
-}
-
 type Named = FileRequest["files"][number];
-type DigestOf<File> = (file: File) => Promise<Digested | Failure>;
 
 /** Fetches for one manifest at a time: a long list must not take all slots. */
 const CONCURRENT_FETCHES = 4;
@@ -76,28 +69,23 @@ export class FileManifests {
   }
 
   /** `only`: what `digestOf` has just found for the request's only file. Never rejects. */
-  manifestOf(request: FileRequest, caller: Caller, only?: Digested | Failure): Promise<Served | Failure> {
-    return this.build(request, async (file) => only ?? this.digestOf(file, caller), this.#cache);
-  }
-
-  /** Also for files whose digests come from elsewhere. */
-  async build<File extends Named>(
-    request: Header & { readonly files: readonly File[] },
-    digestOf: DigestOf<File>,
-    cache?: ByteCache<CachedManifest>,
+  async manifestOf(
+    request: FileRequest,
+    caller: Caller,
+    only?: Digested | Failure,
   ): Promise<Served | Failure> {
-    const listed = await this.#list(request.files, digestOf);
+    const listed = await this.#list(request.files, async (file) => only ?? this.digestOf(file, caller));
     if ("type" in listed) return listed;
     const leftOut = request.files.length - listed.length;
     const key = [request.origin, ...listed.map(({ path }) => path)].join(" ");
     const resources = listed.map(({ resource }) => resource);
-    const cached = cache?.get(key);
+    const cached = this.#cache.get(key);
     if (cached?.resources.every((resource, index) => resource === resources[index]))
       return { type: "served", manifest: cached.manifest, leftOut };
     const text = textOf(request, listed);
     if (typeof text !== "string") return text;
     const manifest = this.#parts.signer.seal(text);
-    cache?.set(key, { resources, manifest });
+    this.#cache.set(key, { resources, manifest });
     return { type: "served", manifest, leftOut };
   }
 
@@ -107,9 +95,9 @@ export class FileManifests {
   }
 
   /** Fails where a manifest without some of the files would only be right for a moment. */
-  async #list<File extends Named>(
-    files: readonly File[],
-    digestOf: DigestOf<File>,
+  async #list(
+    files: readonly Named[],
+    digestOf: (file: Named) => Promise<Digested | Failure>,
   ): Promise<readonly ListedResource[] | Failure> {
     const { manifestMaxTotalBytes } = this.#parts.options;
     const outcomes = new Array<Digested | Failure>(files.length);
@@ -145,7 +133,7 @@ export class FileManifests {
 }
 
 /** The same resources always give the same text. */
-function textOf({ origin, isVolatile }: Header, listed: readonly ListedResource[]): string | Failure {
+function textOf({ origin }: FileRequest, listed: readonly ListedResource[]): string | Failure {
   const hashBytes = listed.reduce((sum, { resource }) => sum + resource.digest.hashes.byteLength, 0);
   if (listed.length > MAX_RESOURCES || hashBytes / HASH_BYTES > MAX_PIECES)
     return failed(
@@ -153,7 +141,7 @@ function textOf({ origin, isVolatile }: Header, listed: readonly ListedResource[
       `A manifest may list at most ${MAX_RESOURCES} resources and ${MAX_PIECES} pieces.`,
     );
   const resources = listed.map(({ path, resource }) => resourceAt(path, resource));
-  const text = formatManifest({ base: `${origin}/`, isVolatile, resources });
+  const text = formatManifest({ base: `${origin}/`, resources });
   return text.length > MAX_MANIFEST_BYTES
     ? failed("content-too-large", `The manifest would exceed ${MAX_MANIFEST_BYTES} bytes.`)
     : text;

@@ -69,7 +69,7 @@ export function readManifestRequest(
 }
 
 /** Sorts by code unit rather than by locale, so that all servers build the same manifest. */
-export function byPath<Item extends { readonly path: string }>(items: Iterable<Item>): Item[] {
+function byPath(items: Iterable<ListedFile>): ListedFile[] {
   return [...items].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 

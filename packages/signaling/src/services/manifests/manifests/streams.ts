@@ -1,21 +1,18 @@
 import { formatManifest } from "@rivulet/sdk/content";
 import { keyFor } from "../common/cache.ts";
 import type { Caller } from "../common/caller.ts";
-import type { Failure } from "../common/failure.ts";
+import { type Failure, failed } from "../common/failure.ts";
 import { RECHECK_MS } from "../digests/access.ts";
 import type { DigestCache } from "../digests/digest-cache.ts";
 import type { DownloadBudget } from "../digests/download-budget.ts";
-import type { CachingParts } from "../origin/common-parts.ts";
+import type { CommonParts } from "../origin/common-parts.ts";
 import type { PlaylistReader } from "../playlists/playlists.ts";
-import type { FileManifests, Served } from "./file-manifests.ts";
+import type { Served } from "./file-manifests.ts";
 import { LiveManifests, type LiveWindow, windowOf } from "./live-manifests.ts";
-import { type Recording, recordingOf } from "./recording.ts";
-import { RecordingManifests } from "./recording-manifests.ts";
 
-interface StreamParts extends CachingParts {
+interface StreamParts extends CommonParts {
   readonly reader: PlaylistReader;
   readonly digests: DigestCache;
-  readonly files: FileManifests;
   readonly budget: DownloadBudget;
 }
 
@@ -23,21 +20,24 @@ const NEW_STREAM_COST = 10;
 /** Another viewer's URL of a live stream causes no downloads. */
 const NEW_VIEWER_COST = 2;
 
-/** Answers `/manifest` for playlists, from the digest cache. Each request reads the playlist by its viewer's own URL. */
+const NOT_LIVE = failed(
+  "playlist-not-live",
+  "A VOD playlist has no hash manifest. Remove `data-manifest` or the `manifest` option: pages get its hashes from this service without it.",
+);
+
+/** Serves `/manifest` for live playlists, from the digest cache. Each request reads the playlist by its viewer's own URL. */
 export class StreamManifests {
   readonly #parts: StreamParts;
   readonly #live: LiveManifests;
-  readonly #recordings: RecordingManifests;
   /** The responses that are being made, or were a moment ago. */
   readonly #recent = new Map<string, { readonly served: Promise<Served | Failure>; untilMs: number }>();
 
   constructor(parts: StreamParts) {
     this.#parts = parts;
-    this.#recordings = new RecordingManifests(parts);
     this.#live = new LiveManifests({
       ...parts,
       read: async (url, caller) => {
-        const found = await this.#read(url, caller, true);
+        const found = await this.#read(url, caller);
         return found.type === "live" ? found : undefined;
       },
     });
@@ -70,28 +70,24 @@ export class StreamManifests {
   }
 
   async #make(url: URL, caller: Caller, isWatched: boolean): Promise<Served | Failure> {
-    const found = await this.#read(url, caller, isWatched);
+    const found = await this.#read(url, caller);
     if (found.type === "failed") this.#parts.problems.failed(url.href, found);
     if (found.type === "live") return this.#live.manifestOf(found, isWatched);
-    if (found.type === "recording") return this.#recordings.manifestOf(found, caller);
     if (found.type === "failed") return found;
-    // Segment lists serve a recording as it is watched.
+    if (!isWatched) return NOT_LIVE;
+    // A seeder waits for the next broadcast.
     const empty = formatManifest({ base: `${url.origin}/`, isVolatile: true, resources: [] });
     return { type: "served", manifest: this.#parts.signer.seal(empty), leftOut: 0 };
   }
 
-  #read(
-    url: URL,
-    caller: Caller,
-    isLiveOnly: boolean,
-  ): Promise<LiveWindow | Recording | Failure | { type: "ended" }> {
+  #read(url: URL, caller: Caller): Promise<LiveWindow | Failure | { type: "ended" }> {
     const { reader, options } = this.#parts;
     const reading = { caller, reader: caller.address, maxAgeMs: options.manifestMaxAgeMs };
     return reader.use(url, reading, async (presentation) => {
       const readings = await presentation.read(presentation.tracks.filter(({ isMirror }) => !isMirror));
       if ("type" in readings) return readings;
       if (readings.some(({ isEnded }) => !isEnded)) return windowOf({ url, caller }, readings, options);
-      return isLiveOnly ? ({ type: "ended" } as const) : recordingOf(url, readings, this.#parts);
+      return { type: "ended" } as const;
     });
   }
 }

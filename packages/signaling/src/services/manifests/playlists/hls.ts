@@ -55,8 +55,7 @@ export function openHls(document: PlaylistDocument, parts: ReaderParts): Present
       .join("/");
     const count = counts.get(name) ?? 0;
     counts.set(name, count + 1);
-    const bandwidth = Number(attributes.BANDWIDTH) || undefined;
-    byUrl.set(read.url.href, { id: `${name}/${count}`, kind, bandwidth, url: read.url });
+    byUrl.set(read.url.href, { id: `${name}/${count}`, kind, url: read.url });
   }
   if (byUrl.size === 0)
     return failed(
@@ -88,7 +87,7 @@ function kindOf({ TYPE, CODECS }: Attributes): TrackKind {
 
 /** A stream that is one media playlist. */
 function ofMediaPlaylist(document: PlaylistDocument, { origins }: ReaderParts): Presentation {
-  const track: Track = { id: "video/0", kind: "video", bandwidth: undefined, url: document.url };
+  const track: Track = { id: "video/0", kind: "video", url: document.url };
   const read = () => readMediaPlaylist(document, { track, origins });
   return {
     type: "presentation",
@@ -158,8 +157,8 @@ function readMediaPlaylist(
     const url = listable(uri);
     return url ? { url, range, durationMs, position: sequence, init: initOfMap.at(-1) } : [];
   });
-  const { isEnded, isVod } = playlist;
-  return { track, isEnded, isVod, inits: [...inits.values()], segments, parts, writtenAt };
+  const { isEnded } = playlist;
+  return { track, isEnded, inits: [...inits.values()], segments, parts, writtenAt };
 }
 
 function withoutQuery({ origin, pathname }: URL): string {

@@ -86,12 +86,12 @@ export interface NamedSegments {
   readonly segments: readonly Segment[];
 }
 
-/** The whole files of a track, or of its `newest` segments. A file that is named by byte ranges grows until the track ends. */
-export function segmentsOf(reading: TrackReading, options: ManifestOptions, newest?: number): NamedSegments {
+/** The whole files among a track's `newest` segments. A file that is named by byte ranges grows until the track ends. */
+export function segmentsOf(reading: TrackReading, options: ManifestOptions, newest: number): NamedSegments {
   const urlsOf = (sections: Iterable<Section>): URL[] =>
     [...sections].flatMap(({ url, range }) => (range && !reading.isEnded ? [] : [url]));
   const inits = urlsOf(reading.inits);
-  const segments = urlsOf(newest === undefined ? reading.segments : reading.segments.slice(-newest));
+  const segments = urlsOf(reading.segments.slice(-newest));
   const nameOf = naming(
     [...inits, ...segments].map((url) => ({ url })),
     options,

@@ -77,8 +77,6 @@ export interface Track {
   readonly id: string;
   /** `video` if the playlist does not say. */
   readonly kind: TrackKind;
-  /** Bits per second, if the playlist says. */
-  readonly bandwidth: number | undefined;
   /** The document that lists its segments: its media playlist, or the MPD. */
   readonly url: URL;
   /** The same media as another track, under a further `BaseURL`. */
@@ -90,8 +88,6 @@ export interface TrackReading extends Pick<Fetched, "writtenAt"> {
   readonly track: Track;
   /** No more segments will be added. */
   readonly isEnded: boolean;
-  /** The playlist promises that it never changes. */
-  readonly isVod: boolean;
   /** What a player loads before media segments: initialization sections, and the index of a `SegmentBase`. */
   readonly inits: readonly Section[];
   /** Complete ones only, in playback order. Gaps are left out. */
@@ -103,7 +99,7 @@ export interface TrackReading extends Pick<Fetched, "writtenAt"> {
 }
 
 export interface MediaSegment extends Section {
-  /** To estimate its size. Left out where an index gives its range. */
+  /** Left out where an index gives its range. */
   readonly durationMs?: number;
   /** Where it stands in a live track: the media sequence number in HLS, which a part has of its segment, and the start in ms in DASH. */
   readonly position?: number;

@@ -149,8 +149,8 @@ test("/manifest knows an MPD by its name, its type or its content, and other XML
     );
     response.end(/feed|\.m4s|\.mp4/.test(url) ? "<rss/>" : mpd(period(NUMBERED)));
   });
-  const { manifest } = await stage(t, { alsoAllowed: [site] });
+  const { manifest, failure } = await stage(t, { alsoAllowed: [site] });
   for (const path of ["/a.mpd", "/typed", "/a.xml"])
-    assert.deepEqual(pathsOf(await manifest(site + path)), ["1.m4s", "2.m4s", "3.m4s", "init.mp4"], path);
+    assert.equal(await failure(site + path), "400 playlist-not-live", path);
   assert.deepEqual(pathsOf(await manifest(`${site}/feed.xml`)), ["feed.xml"]);
 });

@@ -7,7 +7,7 @@ import { parseXml } from "#signaling/services/manifests/playlists/dash/xml.ts";
 import { fc } from "#test/support/fast-check.ts";
 import { fullTest } from "#test/support/full.ts";
 import { root } from "../../../../../../scripts/root.mjs";
-import { pathsOf, stage } from "../../../../../support/signaling/manifest-stage.ts";
+import { stage } from "../../../../../support/signaling/manifest-stage.ts";
 import { mpd, NUMBERED, period, readerStage } from "../../../../../support/signaling/reader-stage.ts";
 
 fullTest(
@@ -104,11 +104,7 @@ fullTest(
       "/long.mpd": mpd(periods.join("")),
       "/a.mpd": mpd(period(NUMBERED, 'duration="PT2S"') + periods.join("")),
     };
-    const { failure, manifest, warnings } = await stage(t, {
-      files: { ...files, "/1.m4s": "1", "/init.mp4": "0" },
-    });
-    assert.equal(await failure("/long.mpd"), "422 too-many-segments");
-    assert.deepEqual(pathsOf(await manifest("/a.mpd")), ["1.m4s", "init.mp4"]);
-    assert.match(warnings.join(), /left out.*manifestMaxSegments/);
+    const { failure } = await stage(t, { files });
+    for (const path of Object.keys(files)) assert.equal(await failure(path), "400 playlist-not-live");
   },
 );

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { casesOf } from "../../../../../support/full.ts";
 import { ON_DEMAND, packageVideo } from "../../../../../support/packagers.ts";
-import { pathsOf, stage } from "../../../../../support/signaling/manifest-stage.ts";
 import { readerStage } from "../../../../../support/signaling/reader-stage.ts";
 
 /** How a media segment begins: with one of these MP4 boxes, or a WebM cluster. */
@@ -14,15 +13,16 @@ for (const name of casesOf(Object.keys(ON_DEMAND) as (keyof typeof ON_DEMAND)[])
   test(`all media of ${name} is found, segment by segment`, async (t) => {
     const root = await packageVideo(t, name);
     const media = (await readdir(root)).filter((file) => !/^source|\.(mpd|m3u8)$/.test(file)).sort();
-    const { manifest } = await stage(t, { origin: { root } });
-    assert.deepEqual(pathsOf(await manifest("/a.mpd")), media);
-
     const { read, namesOf } = await readerStage(t, { origin: { root } });
     const readings = await read("/a.mpd");
     assert.deepEqual(
       readings.map(({ track }) => track.kind),
       ["video", "audio"],
     );
+    const files = readings.flatMap(({ inits, segments }) =>
+      [...inits, ...segments].map(({ url }) => url.pathname.slice(1)),
+    );
+    assert.deepEqual([...new Set(files)].sort(), media);
     for (const { segments, inits } of readings) {
       assert.ok(segments.length >= 4 && inits.length > 0);
       const all = [...segments];

@@ -9,8 +9,6 @@ import { parseXml, type XmlElement } from "./xml.ts";
 export interface Mpd {
   /** Set for a dynamic MPD. `startMs`: the wall-clock time at which its timeline begins. */
   readonly live: { readonly startMs: number; readonly timeShiftMs: number } | undefined;
-  /** It is static, and shows no sign of having been live. */
-  readonly isVod: boolean;
   readonly periods: readonly (readonly Representation[])[];
   readonly hasXlink: boolean;
 }
@@ -87,12 +85,12 @@ export async function parseMpd(text: string, foundAt: URL): Promise<Mpd> {
   const periods = periodsOf(root, scope).map((period) => period.filter((one) => hasFile(one, roots)));
   if (periods.length === 0) throw new MpdError("playlist-malformed", "has no Period");
   const { availabilityStartTime: date, timeShiftBufferDepth } = root.attributes;
-  if (!isLive) return { live: undefined, isVod: date === undefined, periods, hasXlink };
+  if (!isLive) return { live: undefined, periods, hasXlink };
   // Players read a time without a zone as UTC.
   const startMs = date === undefined ? 0 : Date.parse(date.replace(/T[\d:.]+$/, "$&Z"));
   if (Number.isNaN(startMs)) throw new MpdError("playlist-malformed", "has an invalid availabilityStartTime");
   const timeShiftMs = (secondsOf(timeShiftBufferDepth) || Number.POSITIVE_INFINITY) * second;
-  return { live: { startMs, timeShiftMs }, isVod: false, periods, hasXlink };
+  return { live: { startMs, timeShiftMs }, periods, hasXlink };
 }
 
 /** Without a template or a list, the base URL has to name the file. */

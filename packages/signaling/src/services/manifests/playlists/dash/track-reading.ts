@@ -70,7 +70,7 @@ export async function readTrack(
   for (const init of current.flatMap(({ span }) => span.inits))
     inits.set(`${init.url} ${init.range?.offset} ${init.range?.sizeBytes}`, init);
   const early = spans.flatMap(({ span }) => span.early ?? []).slice(0, MAX_EARLY);
-  return { track, isEnded: !live, isVod: mpd.isVod, inits: [...inits.values()], segments, early, writtenAt };
+  return { track, isEnded: !live, inits: [...inits.values()], segments, early, writtenAt };
 }
 
 /** The segments of a single file: those of its index, or else the whole file as one. */

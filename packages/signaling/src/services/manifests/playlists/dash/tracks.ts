@@ -33,7 +33,7 @@ export function tracksOf(mpd: Mpd, url: URL, parts: ReaderParts): ReadonlyMap<st
     const counts = new Map<string, number>();
     let renditions = 0;
     for (const representation of byPriority(period, ({ kind }) => kind)) {
-      const { kind, bandwidth } = representation;
+      const { kind } = representation;
       const name = `${kind}/${representation.id}`;
       const count = counts.get(name) ?? 0;
       counts.set(name, count + 1);
@@ -46,7 +46,7 @@ export function tracksOf(mpd: Mpd, url: URL, parts: ReaderParts): ReadonlyMap<st
           surplus.add(name);
           break;
         }
-        const track = { id, kind, bandwidth, url, ...(mirror > 0 && { isMirror: true }) };
+        const track = { id, kind, url, ...(mirror > 0 && { isMirror: true }) };
         const found = tracks.get(id) ?? { track, sources: [] };
         tracks.set(id, found);
         found.sources.push(source);
