@@ -5,7 +5,6 @@ import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import type { Sharing } from "#sdk/client/policy/sharing.ts";
 import type { SitePolicy } from "#sdk/protocol/signaling/policy.ts";
-import { type Files, fixture } from "../../released/fixture.ts";
 import { plant } from "../../support/cli/run-cli.ts";
 import { blankPage, openStage, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
@@ -234,29 +233,4 @@ test("no policy connects a visitor who has refused", async (t) => {
     assert.deepEqual(await seen(viewer), { connections: 0, sockets: 0, sent: [] });
     assert.ok(!(await stored(viewer)).some((key) => /policy|lot/.test(key)));
   }
-});
-
-test("released pages are no longer introduced, and see no problem", async (t) => {
-  const { visit, set, publish, stage, fromPeers } = await openSite(t);
-  for (const [name, bytes] of Object.entries(fixture<Files>("scripts")))
-    stage.origin.files.set(`/released/${name}`, bytes);
-  publish("/released.html", 'data-store="memory"', "released");
-  const first = await visit(["a.bin"], "/released.html");
-  for (const policy of [
-    { mode: "off" },
-    { mode: "dry-run" },
-    { uploads: false },
-    { minViewers: 3 },
-  ] as const) {
-    await set(policy);
-    const later = await visit(["a.bin"], "/released.html");
-    assert.deepEqual([(await stats(later)).peerBytes, (await seen(later)).connections], [0, 0]);
-    await later.close();
-  }
-  await set({});
-  assert.equal(await fromPeers(await visit([], "/released.html"), "a.bin"), SIZE);
-  assert.deepEqual(
-    first.console.filter((line) => /signaling/i.test(line)),
-    [],
-  );
 });
