@@ -1,11 +1,13 @@
 // examples/server without a container engine: what Compose resolves runs as processes, on free ports of 127.0.0.1.
 // Not exercised: the images themselves, their users, mounts and limits, and bytes through the relay.
+
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { type TestContext, test } from "node:test";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { release, typeIn } from "#test/support/project.ts";
 import { composeServices, mountsOf, type Service } from "#test/support/signaling/compose.ts";
@@ -104,7 +106,7 @@ test("the server example introduces clients over wss, and coturn takes the crede
   const content = contentNo(1);
   const visit = async (n: number) => {
     const client = await TestClient.connect(url, { ca, family: 4, origin: "http://localhost:8080" });
-    client.send({ type: "hello", version: 1, ...identity(n) });
+    client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(n) });
     const { ice, manifests } = await client.next("welcome");
     assert.deepEqual(manifests?.origins, ["http://localhost:8080"]);
     await client.announce(content);

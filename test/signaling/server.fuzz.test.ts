@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
-import { SIGNAL_ERROR_CODES } from "@rivulet/sdk/protocol";
+import { SIGNAL_ERROR_CODES, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import type { SignalingServer } from "#signaling/index.ts";
 import { fc } from "#test/support/fast-check.ts";
 import { SEED } from "#test/support/seeds.ts";
@@ -49,7 +49,7 @@ const ownTexts = fc.oneof(
 
 /** Every other attacker is a proper member first, so that announces and introductions are attacked too. */
 function ownAttacker(url: string, n: number): Attacker {
-  const greeting = JSON.stringify({ type: "hello", version: 1, ...identity(n) });
+  const greeting = JSON.stringify({ type: "hello", version: SIGNAL_VERSION, ...identity(n) });
   const kindOf = ({ type, code }: Readonly<Record<string, unknown>>) =>
     String(type === "error" ? code : type);
   return new Attacker(url, { address: `192.0.2.${n}`, greeting: n % 2 === 0 ? greeting : undefined, kindOf });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { test } from "node:test";
-import { RivuletError } from "@rivulet/sdk/protocol";
+import { RivuletError, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import { startSignalingServer } from "#signaling/index.ts";
 import { contentNo, dialNo, identity } from "../support/signaling/identities.ts";
 import { httpUrl, keptLog, runningServer } from "../support/signaling/running-server.ts";
@@ -140,7 +140,7 @@ test("a fault in handling costs its sender an error, the log a line, and nobody 
   };
   const server = await runningServer(t, {}, { logger, peerOfSecret });
   const client = await TestClient.connect(server.url);
-  client.send({ type: "hello", version: 1, ...ann });
+  client.send({ type: "hello", version: SIGNAL_VERSION, ...ann });
   assert.equal((await client.next("error")).code, "internal");
   client.send({ type: "ping" });
   await client.next("pong");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { minute, parseDialId } from "@rivulet/sdk/protocol";
+import { minute, parseDialId, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import { MemoryHub } from "#signaling/index.ts";
 import { pageOn } from "../support/signaling/reports.ts";
 import { runningServer } from "../support/signaling/running-server.ts";
@@ -16,7 +16,7 @@ test("a hello that is repeated minutes later gets the whole welcome with new cre
   server.setPolicies({ "*": { sharePercent: 50 } });
   const waiting = await TestClient.connect(server.url, { origin: SITE });
   const greet = () => {
-    waiting.send({ type: "hello", version: 1, ...ann, policy: true });
+    waiting.send({ type: "hello", version: SIGNAL_VERSION, ...ann, policy: true });
     return waiting.next("welcome");
   };
   const first = await greet();

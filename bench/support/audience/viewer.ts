@@ -1,6 +1,13 @@
 import { type Agent, request } from "node:http";
 import { type SegmentQuery, TICKET_HEADER } from "@rivulet/sdk/content";
-import type { AnnounceMessage, ClientMessage, ContentId, PeerId, Random } from "@rivulet/sdk/protocol";
+import {
+  type AnnounceMessage,
+  type ClientMessage,
+  type ContentId,
+  type PeerId,
+  type Random,
+  SIGNAL_VERSION,
+} from "@rivulet/sdk/protocol";
 import { contentNo, identity } from "../../../test/support/signaling/identities.ts";
 import { addressNo, signalsOf } from "../capacity/viewer-messages.ts";
 import { FrameSocket } from "../signaling/frame-socket.ts";
@@ -109,7 +116,7 @@ export class Viewer {
     });
     this.#socket = socket;
     socket.opened().then(
-      () => this.#send({ type: "hello", version: 1, ...identity(n + 1), policy: true }),
+      () => this.#send({ type: "hello", version: SIGNAL_VERSION, ...identity(n + 1), policy: true }),
       (error) => {
         counts.refused += Number(error.status === 503);
         retry();

@@ -1,4 +1,4 @@
-import { type PeerId, type ServerMessage, seededRandom } from "@rivulet/sdk/protocol";
+import { type PeerId, type ServerMessage, SIGNAL_VERSION, seededRandom } from "@rivulet/sdk/protocol";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import { type ConnectionId, joined, type Outgoing } from "#signaling/outgoing.ts";
 import { RedisServer } from "../../../test/support/redis-server.ts";
@@ -140,7 +140,12 @@ export class ClusterSimulation {
     const viewer = { connection: ++this.#connections as ConnectionId, process };
     this.#viewers[seat] = viewer;
     process.open(viewer.connection, addressNo(Math.floor(seat / this.#case.viewersPerAddress)));
-    const hello = { type: "hello", version: 1, ...identity(viewer.connection), policy: true } as const;
+    const hello = {
+      type: "hello",
+      version: SIGNAL_VERSION,
+      ...identity(viewer.connection),
+      policy: true,
+    } as const;
     process.receive(viewer.connection, hello);
     return this.#announce(viewer);
   }

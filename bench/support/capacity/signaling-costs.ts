@@ -1,6 +1,6 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { seededRandom } from "@rivulet/sdk/protocol";
+import { SIGNAL_VERSION, seededRandom } from "@rivulet/sdk/protocol";
 import { freePort } from "../../../test/support/free-port.ts";
 import { contentNo, identity } from "../../../test/support/signaling/identities.ts";
 import { bindingRequest } from "../../../test/support/signaling/stun-client.ts";
@@ -37,7 +37,7 @@ export async function measureSignaling(swarms: number, signalsPerDial: number): 
       headers: { "x-forwarded-for": addressNo(n) },
     });
     clients[n] = client;
-    client.send({ type: "hello", version: 1, ...identity(n + 1), policy: true });
+    client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(n + 1), policy: true });
     await client.next("welcome");
   };
   const announce = async (n: number) => {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import type { Page } from "puppeteer-core";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import type { SignalingOptions, SignalingServer } from "#signaling/index.ts";
 import { bytes, percent } from "#signaling/services/status/page/format.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
@@ -55,7 +56,7 @@ async function report(server: SignalingServer, origin: string, fields: ReportFie
   const { viewers } = (await server.status()).totals;
   for (const page of [1, 2]) {
     const client = await TestClient.connect(server.url, { origin });
-    client.send({ type: "hello", version: 1, ...identity(viewers + page) });
+    client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(viewers + page) });
     await client.next("welcome");
     client.send(reportOf(fields));
   }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { blocksOf } from "#test/docs/pages.ts";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { freePort } from "#test/support/free-port.ts";
@@ -48,7 +49,7 @@ export async function followServerGuide(context: TestContext, installed: string)
   await keepRunning(context, top, caddy, /serving initial configuration/);
 
   const page = await TestClient.connect(`ws://127.0.0.1:${proxy}`, { origin: SITE });
-  page.send({ type: "hello", version: 1, ...identity(1) });
+  page.send({ type: "hello", version: SIGNAL_VERSION, ...identity(1) });
   await page.next("welcome");
   page.send(reportOf({}));
   const [printToken = "", killSwitch = ""] = steps("Status page and kill switch");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { type TestContext, test } from "node:test";
-import { parseContentId } from "@rivulet/sdk/protocol";
+import { parseContentId, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import { SignJWT } from "jose";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { identity } from "../../support/signaling/identities.ts";
@@ -116,7 +116,7 @@ test("TURN credentials come with the welcome, and fresh ones unasked when half o
   const { url, forward } = await guarded(t, { tokenSecret: undefined, ...options });
   const { peer, secret } = identity(1);
   const client = await TestClient.connect(url);
-  client.send({ type: "hello", version: 1, peer, secret });
+  client.send({ type: "hello", version: SIGNAL_VERSION, peer, secret });
   const { ice } = await client.next("welcome");
   assert.equal(ice?.expiresInMs, 2 * minute);
   const [{ urls, username = "", credential } = { urls: [] }] = ice.servers;

@@ -48,18 +48,18 @@ test("a process compares its copies with a process that is new or was disconnect
   stage.swarms.join(SWARM, "ann");
   stage.flush();
   stage.receive({ type: "beat", epoch: 1 });
-  const check = [TO_OTHER, { type: "check", rooms: [[SWARM, 0]] }];
+  const check = [TO_OTHER, { type: "check", swarms: [[SWARM, 0]] }];
   assert.deepEqual(stage.published(), [check]);
   stage.receive({ type: "beat", epoch: 1 });
   assert.deepEqual(stage.published(), []);
   stage.receive({ type: "beat", epoch: 2 });
   assert.deepEqual(stage.published(), [check]);
-  stage.receive({ type: "check", rooms: [[SWARM, 1]] });
+  stage.receive({ type: "check", swarms: [[SWARM, 1]] });
   assert.deepEqual(stage.published(), []);
-  stage.receive({ type: "check", rooms: [[SWARM, 0]] });
-  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "versions", at: 1, rooms: [[SWARM, 1]] }]]);
-  stage.receive({ type: "versions", at: 7, rooms: [[SWARM, 7]] });
-  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "ask", rooms: [SWARM] }]]);
+  stage.receive({ type: "check", swarms: [[SWARM, 0]] });
+  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "versions", at: 1, swarms: [[SWARM, 1]] }]]);
+  stage.receive({ type: "versions", at: 7, swarms: [[SWARM, 7]] });
+  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "ask", swarms: [SWARM] }]]);
 });
 
 test("every swarm is compared within 30 beats, and asked about again until it is known", () => {
@@ -74,7 +74,7 @@ test("every swarm is compared within 30 beats, and asked about again until it is
     stage.receive({ type: "beat", epoch: 1 });
     const checks = stage
       .published()
-      .flatMap(([, message]) => (message.type === "check" ? message.rooms : []));
+      .flatMap(([, message]) => (message.type === "check" ? message.swarms : []));
     assert.ok(checks.length <= 3);
     for (const [swarm] of checks) compared.add(swarm);
   }

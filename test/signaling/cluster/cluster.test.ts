@@ -78,7 +78,7 @@ test("members of other processes come and go with their news; a gap triggers a r
   stage.published();
   stage.receiveNews(3, 4, ["zoe"]);
   stage.receiveNews(4, 5, ["kim"]);
-  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "ask", rooms: [SWARM] }]]);
+  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "ask", swarms: [SWARM] }]]);
   assert.deepEqual(stage.members(), ["ann", "bob"]);
 });
 
@@ -145,7 +145,7 @@ test("its own echo, other versions, junk, and processes beyond 64 change nothing
   for (const text of [
     "",
     "{}",
-    '{"v":2,"home":"0000000000000000","type":"beat","epoch":1}',
+    '{"v":1,"home":"0000000000000000","type":"beat","epoch":1}',
     "[]",
     "\u0000",
   ]) {

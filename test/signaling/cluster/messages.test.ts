@@ -25,9 +25,9 @@ const MESSAGES: readonly (readonly [Scope, ClusterMessage])[] = [
     "swarm",
     { type: "snapshot", version: 4, part: 1, parts: 2, puts: [{ peer: "a", entry: 1, isNews: false }] },
   ],
-  ["process", { type: "check", rooms: [[swarm, 0]] }],
-  ["process", { type: "versions", at: 9, rooms: [[`r:${"b".repeat(64)}`, 7]] }],
-  ["process", { type: "ask", rooms: [swarm] }],
+  ["process", { type: "check", swarms: [[swarm, 0]] }],
+  ["process", { type: "versions", at: 9, swarms: [[`r:${"b".repeat(64)}`, 7]] }],
+  ["process", { type: "ask", swarms: [swarm] }],
   ["process", { type: "again", members: [[swarm, "ann"]] }],
   ["process", { type: "carry", payload: { to: "ann", signal: { sdp: "é" } } }],
 ];
@@ -47,8 +47,8 @@ const WRONG: Readonly<Record<string, readonly [Scope, string]>> = {
   "no JSON": ["all", `${messageStart(sender)}`],
   "no object": ["all", "[1]"],
   null: ["all", "null"],
-  "another version": ["all", `{"v":2,"home":"${sender}","type":"goodbye"}`],
-  "no process": ["all", `{"v":1,"home":"ANN","type":"goodbye"}`],
+  "another version": ["all", `{"v":1,"home":"${sender}","type":"goodbye"}`],
+  "no process": ["all", `${messageStart("ANN")}"type":"goodbye"}`],
   "an epoch that is not an integer": ["all", `${messageStart(sender)}"type":"beat","epoch":1.5}`],
   "an unknown type": ["all", `${messageStart(sender)}"type":"shout","epoch":1}`],
   "news that lead backwards": [
@@ -71,8 +71,8 @@ const WRONG: Readonly<Record<string, readonly [Scope, string]>> = {
     "swarm",
     `${messageStart(sender)}"type":"news","base":0,"version":1,"puts":[{}],"gone":[]}`,
   ],
-  "a swarm of another kind": ["process", `${messageStart(sender)}"type":"ask","rooms":["r:abc"]}`],
-  "a version below nothing": ["process", `${messageStart(sender)}"type":"check","rooms":[["${swarm}",-1]]}`],
+  "a swarm of another kind": ["process", `${messageStart(sender)}"type":"ask","swarms":["r:abc"]}`],
+  "a version below nothing": ["process", `${messageStart(sender)}"type":"check","swarms":[["${swarm}",-1]]}`],
 };
 
 for (const [what, [scope, text]] of Object.entries(WRONG)) {
@@ -99,7 +99,7 @@ test("whatever JSON comes in any field, it is read or it is not, and nothing is 
     "gone",
     "part",
     "parts",
-    "rooms",
+    "swarms",
     "members",
     "at",
     "home",

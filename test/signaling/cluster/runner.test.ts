@@ -4,6 +4,7 @@ import { RivuletError } from "@rivulet/sdk/protocol";
 import type { BackplaneEvents } from "#signaling/cluster/backplane.ts";
 import { Cluster } from "#signaling/cluster/cluster.ts";
 import { MemoryHub } from "#signaling/cluster/memory.ts";
+import { CLUSTER_VERSION } from "#signaling/cluster/messages.ts";
 import { ClusterRunner } from "#signaling/cluster/runner.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { SWARM } from "../../support/signaling/cluster-stage.ts";
@@ -23,7 +24,7 @@ function run(t: TestContext, id: string, connect = new MemoryHub().connect) {
     logger: {
       ...SILENT_LOGGER,
       info: () => links.push(undefined),
-      warn: ({ error }) => links.push(error instanceof RivuletError && error.code),
+      warn: ({ error }, text) => links.push(error instanceof RivuletError ? error.code : text),
     },
   });
   t.after(() => runner.stop());
@@ -58,3 +59,20 @@ test("the operator is notified when the backplane is lost, and when it is back",
   bus.events?.onUp();
   assert.deepEqual([links, cluster.stats().isUp], [["connection-failed", undefined], true]);
 });
+
+for (const [version, fix] of [
+  [CLUSTER_VERSION - 1, /Update the other process\.$/],
+  [CLUSTER_VERSION + 1, /Update this process\.$/],
+] as const)
+  test(`processes of version ${version} are ignored, and the log says once which to update`, (t) => {
+    const bus: { events?: BackplaneEvents } = {};
+    const { links, cluster } = run(t, "1", (events) => {
+      bus.events = events;
+      return { publish: () => {}, subscribe: () => {}, unsubscribe: () => {}, close: async () => {} };
+    });
+    bus.events?.onMessage("t:all", '{"v":7,"of":"another program"}');
+    for (const id of ["2", "3", "2"])
+      bus.events?.onMessage("t:all", `{"v":${version},"home":"${id.repeat(16)}","type":"beat","epoch":1}`);
+    assert.deepEqual([links.length, cluster.stats().processes], [1, 0]);
+    assert.match(String(links[0]), fix);
+  });

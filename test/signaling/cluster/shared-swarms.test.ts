@@ -75,7 +75,7 @@ test("an introduction to a member that has left at the other process gets an err
       onUp: () => events.onUp(),
       onDown: (cause) => events.onDown(cause),
       onMessage: (channel, text) => {
-        if (isSlow && channel.includes(":room:")) late.push(() => events.onMessage(channel, text));
+        if (isSlow && channel.includes(":swarm:")) late.push(() => events.onMessage(channel, text));
         else events.onMessage(channel, text);
       },
     }),

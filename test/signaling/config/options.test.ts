@@ -42,14 +42,6 @@ test("a program reads its secrets' files itself", () => {
   assert.throws(() => signalingOptions(given), complains(/turnSecretFile; did you mean turnSecret\?/));
 });
 
-test("an option of an earlier version says what took its place", () => {
-  const old: object = { trustForwardedFor: true };
-  assert.throws(
-    () => signalingOptions(old),
-    complains(/^trustForwardedFor was removed; specify the proxy with trustProxy, such as loopback\.$/),
-  );
-});
-
 test("every option is checked, and the complaint names it", () => {
   for (const name of OPTION_NAMES) {
     const mayBeLeftOut = rowOf(name).kind !== "list" && rowOf(name).default === undefined;

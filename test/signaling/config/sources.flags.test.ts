@@ -118,7 +118,6 @@ test("a bad flag is one line that names it", () => {
     [["--web-torrent=yes"], /^--web-torrent takes no value; to disable it, use --no-web-torrent\.$/],
     [["--no-web-torrents"], /^There is no option --no-web-torrents; did you mean --no-web-torrent\?$/],
     [["--no-port"], /^There is no option --no-port/],
-    [["--trust-forwarded-for"], /^--trust-forwarded-for was removed; specify the proxy with --trust-proxy/],
     [["--tls-cert", "a.pem"], /^--tls-cert needs --tls-key too\.$/],
     [["--turn-urls", "turn:a.example"], /^--turn-urls needs --turn-secret too/],
     [["start"], /^There is no argument start/],

@@ -88,10 +88,6 @@ test("a bad variable is named as such", () => {
   );
   refuses({ env: { RIVULET_SIGNAL_XYZZYXYZZY: "" } }, /^There is no option RIVULET_SIGNAL_XYZZYXYZZY\.$/);
   refuses(
-    { env: { RIVULET_SIGNAL_TRUST_FORWARDED_FOR: "1" } },
-    /was removed; specify the proxy with RIVULET_SIGNAL_TRUST_PROXY/,
-  );
-  refuses(
     { env: { RIVULET_SIGNAL_WEB_TORRENT: "maybe" } },
     /^RIVULET_SIGNAL_WEB_TORRENT must be true or false, not maybe\.$/,
   );

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { request } from "node:https";
 import { after, before, test } from "node:test";
 import type { ClientOptions } from "ws";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -51,7 +52,7 @@ test("WebSockets pass, and are counted by where they came from, whatever they st
   const url = `${proxy.url.replace("https", "wss")}/?token=${TOKEN}`;
   const first = await TestClient.connect(url, from("127.0.0.2"));
   const { peer, secret } = identity(1);
-  first.send({ type: "hello", version: 1, peer, secret });
+  first.send({ type: "hello", version: SIGNAL_VERSION, peer, secret });
   await first.next("welcome");
   const refused = await refusedUpgrade(url, from("127.0.0.2", "203.0.113.9"));
   assert.deepEqual(refused, { status: 429, body: { code: "too-many-connections-from-address" } });

@@ -8,11 +8,9 @@ import { WebSocket } from "ws";
 import { TrustedProxies } from "#signaling/admission/client-address.ts";
 import { startCaddy } from "../../support/signaling/caddy-proxy.ts";
 import { startHaproxy } from "../../support/signaling/haproxy-proxy.ts";
-import { identity } from "../../support/signaling/identities.ts";
 import { startNginx } from "../../support/signaling/nginx-proxy.ts";
 import type { ProxyProcess } from "../../support/signaling/proxy-process.ts";
 import { runningServer, STOPPED_CLOCK } from "../../support/signaling/running-server.ts";
-import { TestClient } from "../../support/signaling/test-client.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
@@ -180,21 +178,6 @@ for (const { name, start, trustProxy } of EXAMPLES) {
       t.after(() => proxy.stop());
       for (let n = 0; n < 20; n++) assert.equal(await ask(proxy, "/segments", "127.0.0.1", ""), "process");
       assert.ok(sockets.size < 20);
-    });
-
-    test("a visitor is given the STUN server under the name that it dialled", async (t) => {
-      const server = await runningServer(t, { trustProxy, stunPort: 0, stunListen: ["127.0.0.1"] });
-      const proxy = await start([server.port]);
-      t.after(() => proxy.stop());
-      // Caddy serves only the name in its file, which is the proxy's address here.
-      const host = name === "Caddy" ? "127.0.0.1" : "signal.example";
-      const client = await TestClient.connect(proxy.url.replace("http", "ws"), {
-        rejectUnauthorized: false,
-        headers: { host },
-      });
-      client.send({ type: "hello", version: 1, ...identity(1) });
-      const { ice } = await client.next("welcome");
-      assert.deepEqual(ice?.servers, [{ urls: [`stun:${host}:${server.stunPort}`] }]);
     });
 
     test("while one of two servers is stopping, every visitor is let in by the other", async (t) => {

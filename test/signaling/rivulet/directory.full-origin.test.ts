@@ -29,7 +29,7 @@ function audience() {
 test("the origin is full while at least three viewers blame it, and they are over three quarters", () => {
   const { directory, announce } = audience();
   assert.deepEqual([announce(1, true), announce(2, true), announce(3, true)], [false, false, true]);
-  assert.equal(announce(4), true, "a released page does not count");
+  assert.equal(announce(4), true, "a peer that does not say does not count");
   assert.equal(announce(3), true, "nor does an announce without it change a viewer's finding");
   assert.equal(announce(5, false), false);
   directory.forget(identity(5).peer);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { second } from "@rivulet/sdk/protocol";
+import { SIGNAL_VERSION, second } from "@rivulet/sdk/protocol";
 import {
   ann,
   bob,
@@ -16,7 +16,7 @@ import {
 test("a peer that proves its id gets a welcome with the server's heartbeat", () => {
   const stage = new Stage({ heartbeatMs: 7 * second });
   const connection = stage.connect();
-  const message = { type: "welcome", version: 1, heartbeatMs: 7 * second } as const;
+  const message = { type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 7 * second } as const;
   const [welcome, ...others] = stage.hello(connection, ann);
   assert.deepEqual([messageOf(welcome), welcome?.to, others], [message, connection, []]);
 });
@@ -38,13 +38,16 @@ test("a false claim on a connected peer's id leaves that peer connected", () => 
   assert.deepEqual(summarize(stage.join(owner)), ["1 peers"]);
 });
 
-test("a version that the server does not speak is refused by name", () => {
-  const stage = new Stage();
-  const connection = stage.connect();
-  assert.deepEqual(summarize(stage.send(connection, { ...ann, type: "hello", version: 2 })), [
-    "1 error: version",
-  ]);
-});
+for (const [version, fix] of [
+  [SIGNAL_VERSION - 1, /Update Rivulet's scripts/],
+  [SIGNAL_VERSION + 1, /Update the signaling server/],
+] as const)
+  test(`a client of version ${version} is refused, and told which side to update`, () => {
+    const stage = new Stage();
+    const outgoing = stage.send(stage.connect(), { ...ann, type: "hello", version });
+    assert.deepEqual(summarize(outgoing), ["1 error: version"]);
+    assert.match(JSON.stringify(messageOf(outgoing[0])), fix);
+  });
 
 test("before hello everything but ping is refused", () => {
   const stage = new Stage();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { IceHandout } from "#sdk/protocol/signaling/index.ts";
+import { type IceHandout, SIGNAL_VERSION } from "#sdk/protocol/signaling/index.ts";
 import { Coturn } from "#test/support/coturn.ts";
 import { identity } from "#test/support/signaling/identities.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
@@ -26,7 +26,7 @@ test("when coturn refuses the welcome's credential, a silent client has one that
   };
   const client = await TestClient.connect(url);
   const { peer, secret } = identity(1);
-  client.send({ type: "hello", version: 1, peer, secret });
+  client.send({ type: "hello", version: SIGNAL_VERSION, peer, secret });
   const { ice } = await client.next("welcome");
   skewMs = 0;
   assert.equal(await allocate(ice), UNAUTHORIZED);

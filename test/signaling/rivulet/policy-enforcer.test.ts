@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { minute, second } from "@rivulet/sdk/protocol";
+import { minute, SIGNAL_VERSION, second } from "@rivulet/sdk/protocol";
 import { casesOf } from "#test/support/full.ts";
 import { type Client, PolicyStage, SITE } from "../../support/signaling/policy-stage.ts";
 
@@ -11,7 +11,7 @@ test("only a page that follows policies is sent one, in the welcome and when tha
   const stage = new PolicyStage({ [SITE]: { mode: "dry-run" } });
   const clients = [
     stage.greeted("page"),
-    stage.greeted("released"),
+    stage.greeted("unmarked"),
     stage.greeted("exempt"),
     stage.greeted("page", OTHER),
   ];
@@ -28,11 +28,11 @@ test("only a page that follows policies is sent one, in the welcome and when tha
 for (const policy of [{ mode: "off" }, { mode: "dry-run" }, { sharePercent: 0 }, { minViewers: 3 }] as const)
   test(`under ${JSON.stringify(policy)} a site's pages meet nobody, while others in their swarm do`, () => {
     const stage = new PolicyStage();
-    const early = stage.joined("released");
+    const early = stage.joined("page");
     stage.policies.setPolicies({ [SITE]: policy });
     stage.pass(second);
     const restricted = [early, stage.joined("page")];
-    const free = [stage.joined("exempt"), stage.joined("page", OTHER), stage.joined("released", "")];
+    const free = [stage.joined("exempt"), stage.joined("page", OTHER), stage.joined("unmarked", "")];
     const all = [...restricted, ...free];
     for (const client of all) {
       const meets = free.includes(client) ? free.filter((other) => other !== client) : [];
@@ -44,38 +44,19 @@ for (const policy of [{ mode: "off" }, { mode: "dry-run" }, { sharePercent: 0 },
     }
   });
 
-test("`*` spares a released program, but not a released page in a sandboxed frame", () => {
+test("`*` spares a program, but not a page in a sandboxed frame", () => {
   const stage = new PolicyStage({ "*": { mode: "off" } });
-  const seeder = stage.joined("released", "");
-  stage.joined("released", "null");
+  const seeder = stage.joined("unmarked", "");
+  stage.joined("page", "null");
   stage.joined("page", "");
   const { peers, members } = stage.announce(stage.joined("exempt"));
   assert.deepEqual([peers.map(({ peer }) => peer), members], [ids(seeder), 2]);
 });
 
-test("without uploads a released page gets no peers, and a new one still gets seeders", () => {
+test("without uploads a page still gets seeders", () => {
   const stage = new PolicyStage({ "*": { uploads: false } });
   const seeder = stage.joined("exempt");
-  assert.deepEqual(stage.listedTo(stage.joined("released")), []);
   assert.deepEqual(stage.listedTo(stage.joined("page")), ids(seeder));
-});
-
-test("the server draws the share of released pages, a larger one includes a smaller one, and new pages draw their own", () => {
-  const stage = new PolicyStage();
-  const seeder = stage.joined("exempt");
-  const page = stage.joined("page");
-  const released = Array.from({ length: 200 }, () => stage.joined("released"));
-  const [few = [], more = []] = [10, 50].map((sharePercent) => {
-    stage.policies.setPolicies({ "*": { sharePercent } });
-    stage.pass(second);
-    assert.ok(stage.relays(page, seeder));
-    return released.filter((client) => stage.relays(client, seeder));
-  });
-  assert.ok(
-    Math.abs(few.length - 20) <= 10 && Math.abs(more.length - 100) <= 20,
-    `${few.length}, ${more.length}`,
-  );
-  assert.ok(few.every((client) => more.includes(client)));
 });
 
 test("a dry run's lone page is told when another has come, and when it has gone", () => {
@@ -108,27 +89,27 @@ test("phones that came first are told of a desktop within a second, and only onc
 
 test("at `minViewers` the waiting pages are sent peers; seeders and other sites do not count", () => {
   const stage = new PolicyStage({ "*": { minViewers: 3 } });
-  const [page, released] = [stage.joined("page"), stage.joined("released")];
+  const [page, other] = [stage.joined("page"), stage.joined("page")];
   const seeder = stage.joined("exempt");
   const foreign = stage.joined("page", OTHER);
   assert.equal(stage.announce(page).members, 2);
-  assert.deepEqual(stage.listedTo(stage.greeted("page")), ids(page, released, seeder));
+  assert.deepEqual(stage.listedTo(stage.greeted("page")), ids(page, other, seeder));
   stage.pass(second);
   assert.deepEqual(
-    [page, released, seeder, foreign].map((client) => stage.news(client)),
+    [page, other, seeder, foreign].map((client) => stage.news(client)),
     [["3 listed of 5"], ["3 listed of 5"], [], []],
   );
 });
 
 test("below `minViewers` introductions stop immediately, and pages are told unless the swarm recovers soon", () => {
   const stage = new PolicyStage({ "*": { minViewers: 3 } });
-  const [page, released] = [stage.joined("page"), stage.joined("released")];
+  const [page, other] = [stage.joined("page"), stage.joined("page")];
   let third = stage.joined("page");
   stage.pass(second);
-  for (const client of [page, released]) stage.take(client);
+  for (const client of [page, other]) stage.take(client);
   for (let reload = 0; reload < 3; reload++) {
     stage.disconnect(third.connection);
-    assert.equal(stage.relays(page, released), false);
+    assert.equal(stage.relays(page, other), false);
     stage.pass(5 * second);
     third = stage.joined("page");
     stage.pass(second);
@@ -136,15 +117,15 @@ test("below `minViewers` introductions stop immediately, and pages are told unle
   assert.deepEqual(stage.news(page), []);
   stage.disconnect(third.connection);
   stage.pass(20 * second);
-  assert.deepEqual([stage.news(page), stage.news(released)], [["0 listed of 2"], []]);
+  assert.deepEqual([stage.news(page), stage.news(other)], [["0 listed of 2"], ["0 listed of 2"]]);
 });
 
-test("when a policy is lifted, released pages are sent peers without announcing", () => {
+test("when a policy is lifted, pages are sent peers without announcing", () => {
   const stage = new PolicyStage({ "*": { mode: "off" } });
-  const clients = [stage.joined("released"), stage.joined("released")];
+  const clients = [stage.joined("page"), stage.joined("page")];
   stage.policies.setPolicies({});
   stage.pass(second);
-  for (const client of clients) assert.deepEqual(stage.news(client), ["1 listed of 2"]);
+  for (const client of clients) assert.deepEqual(stage.news(client), ["policy on", "1 listed of 2"]);
 });
 
 test("a page whose turn has not come is told before an offer or a response that needs the new policy", () => {
@@ -198,7 +179,8 @@ test("a waiting page is sent its peers when `minViewers` is reached or a dry run
         stage.policies.setPolicies({});
       }
       const { connection, peer, secret } = waiting;
-      if (greetsAgain) stage.send(connection, { type: "hello", version: 1, peer, secret, policy: true });
+      if (greetsAgain)
+        stage.send(connection, { type: "hello", version: SIGNAL_VERSION, peer, secret, policy: true });
       stage.pass(100);
       assert.equal(stage.news(waiting).at(-1), "1 listed of 2");
     }

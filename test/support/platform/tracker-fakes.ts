@@ -2,6 +2,7 @@ import type { TestContext } from "node:test";
 import { type WebSocket, WebSocketServer } from "ws";
 import type { Random } from "#sdk/base/random.ts";
 import { type ClientMessage, decodeClientMessage } from "#sdk/protocol/index.ts";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 
 /** Timers that a test fires itself. Only those with a delay of 0 fire by themselves. */
 export class FakeTimers {
@@ -93,7 +94,7 @@ export class FakeServer {
   }
 
   welcome(heartbeatMs = 30_000): void {
-    this.send({ type: "welcome", version: 1, heartbeatMs });
+    this.send({ type: "welcome", version: SIGNAL_VERSION, heartbeatMs });
   }
 
   /** Waits until all connections together have received this many messages, and returns the last one. */

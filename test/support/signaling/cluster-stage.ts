@@ -10,7 +10,7 @@ import { SimSwarms } from "./sim-swarms.ts";
 export const SELF = "5".repeat(16);
 export const OTHER = "0".repeat(16);
 export const SWARM = `r:${"a".repeat(64)}`;
-export const [ALL, SWARM_CHANNEL] = ["t:all", `t:room:${SWARM}`];
+export const [ALL, SWARM_CHANNEL] = ["t:all", `t:swarm:${SWARM}`];
 
 /** One cluster, which gets messages as from other processes. */
 export class ClusterStage {
@@ -52,7 +52,7 @@ export class ClusterStage {
     return this.cluster.take().flatMap((effect) => {
       if (effect.type !== "publish") return [];
       const { channel, text } = effect;
-      const scope = channel === ALL ? "all" : channel.startsWith("t:room:") ? "swarm" : "process";
+      const scope = channel === ALL ? "all" : channel.startsWith("t:swarm:") ? "swarm" : "process";
       const message = decodeClusterMessage(text, scope)?.message;
       assert.ok(message, `not a message: ${text}`);
       return [[channel, message] as const];

@@ -1,4 +1,4 @@
-import type { AnnounceMessage, PeersMessage } from "@rivulet/sdk/protocol";
+import { type AnnounceMessage, type PeersMessage, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "#signaling/config/assemble.ts";
 import type { ConnectionId } from "#signaling/outgoing.ts";
 import { Policies } from "#signaling/services/policy/service.ts";
@@ -11,7 +11,6 @@ const HELLOS = {
   page: { policy: true },
   seeder: { policy: false, seeder: true },
   room: { policy: false },
-  released: {},
 };
 
 export interface Viewer extends Identity {
@@ -46,7 +45,7 @@ export class GroupStage extends Stage {
     const permissions = siteGroup ? { siteGroup } : {};
     const connection = this.connect({ address, site: "https://www.example", permissions });
     const welcome = messageOf(
-      this.send(connection, { type: "hello", version: 1, ...who, ...HELLOS[kind] })[0],
+      this.send(connection, { type: "hello", version: SIGNAL_VERSION, ...who, ...HELLOS[kind] })[0],
     );
     const viewer = { ...who, connection, policy: welcome?.type === "welcome" ? welcome.policy : undefined };
     this.announce(viewer, fields);

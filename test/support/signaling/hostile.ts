@@ -3,6 +3,7 @@ import {
   encodeServerMessage,
   parseContentId,
   parseDialId,
+  SIGNAL_VERSION,
 } from "#sdk/protocol/signaling/index.ts";
 import { fc } from "../fast-check.ts";
 import { anyCharacter } from "./any-character.ts";
@@ -19,7 +20,7 @@ const signal = {
 
 /** One valid message of each kind: what mutations start from. */
 export const VALID_TEXTS: readonly string[] = [
-  encodeClientMessage({ type: "hello", version: 1, peer, secret: "5e".repeat(32) }),
+  encodeClientMessage({ type: "hello", version: SIGNAL_VERSION, peer, secret: "5e".repeat(32) }),
   encodeClientMessage({ type: "announce", content, want: 30, complete: false }),
   encodeClientMessage({
     type: "announce",
@@ -32,7 +33,7 @@ export const VALID_TEXTS: readonly string[] = [
   encodeClientMessage({ type: "leave", content }),
   encodeClientMessage({ type: "introduce", to: peer, content, dial, signal }),
   encodeClientMessage({ type: "ping" }),
-  encodeServerMessage({ type: "welcome", version: 1, heartbeatMs: 30_000 }),
+  encodeServerMessage({ type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 30_000 }),
   encodeServerMessage({
     type: "ice",
     ice: {

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from "n
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { basename, join } from "node:path";
 import type { TestContext } from "node:test";
-import { decodeServerMessage, type SegmentsMessage } from "@rivulet/sdk/protocol";
+import { decodeServerMessage, type SegmentsMessage, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import { type SegmentQuery, TICKET_HEADER } from "#sdk/content/segment-query.ts";
 import { waitFor } from "../wait-for.ts";
 import { identity } from "./identities.ts";
@@ -121,7 +121,7 @@ export async function liveViewer(t: TestContext, url: string, joining: Joining) 
   const headers = { "x-forwarded-for": address };
   const client = await TestClient.connect(socketToken ? `${url}?token=${socketToken}` : url, { headers });
   t.after(() => client.socket.terminate());
-  client.send({ type: "hello", version: 1, ...identity(n) });
+  client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(n) });
   const { manifests } = await client.next("welcome");
   const query = `playlist=${encodeURIComponent(base + playlist + signature)}${manifests?.mapped ? "&mapped=1" : ""}`;
   const messages: SegmentsMessage[] = [];

@@ -1,4 +1,4 @@
-import type { PeersMessage, ServerMessage } from "@rivulet/sdk/protocol";
+import { type PeersMessage, type ServerMessage, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import type { SitePolicies } from "#signaling/api.ts";
 import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
 import { POLICY_STEP_MS } from "#signaling/rivulet/policy-enforcer.ts";
@@ -12,7 +12,7 @@ export interface Client extends Identity {
   readonly connection: ConnectionId;
 }
 
-const HELLO_FIELDS = { page: { policy: true }, exempt: { policy: false }, released: {} };
+const HELLO_FIELDS = { page: { policy: true }, exempt: { policy: false }, unmarked: {} };
 
 /** A stage with policies, which keeps what each client is sent. */
 export class PolicyStage extends Stage {
@@ -29,7 +29,9 @@ export class PolicyStage extends Stage {
   greeted(kind: keyof typeof HELLO_FIELDS, site = SITE, who = identity(++this.#clients)): Client {
     const connection = this.connect({ site, address: `client ${this.#clients}` });
     const { peer, secret } = who;
-    this.#deliver(this.send(connection, { type: "hello", version: 1, peer, secret, ...HELLO_FIELDS[kind] }));
+    this.#deliver(
+      this.send(connection, { type: "hello", version: SIGNAL_VERSION, peer, secret, ...HELLO_FIELDS[kind] }),
+    );
     return { peer, secret, connection };
   }
 

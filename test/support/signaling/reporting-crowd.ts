@@ -1,4 +1,4 @@
-import { FALLBACK_REASONS, type ReportMessage, VISIT_GROUPS } from "@rivulet/sdk/protocol";
+import { FALLBACK_REASONS, type ReportMessage, SIGNAL_VERSION, VISIT_GROUPS } from "@rivulet/sdk/protocol";
 import type { AudienceStatus } from "#signaling/index.ts";
 import { samplesOf } from "./figures.ts";
 import { identity } from "./identities.ts";
@@ -41,7 +41,7 @@ export class ReportingCrowd {
           "x-forwarded-for": `${isJunk(n) ? 172 : 10}.${16 + (host >> 16)}.${(host >> 8) & 255}.${host & 255}`,
         },
       });
-      client.send({ type: "hello", version: 1, ...identity(n + 1), policy: true });
+      client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(n + 1), policy: true });
       await client.next("welcome");
       this.#clients[n] = client;
     });

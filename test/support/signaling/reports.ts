@@ -1,4 +1,4 @@
-import type { QualityChange, ReportMessage } from "@rivulet/sdk/protocol";
+import { type QualityChange, type ReportMessage, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import type { Identity } from "./identities.ts";
 import { TestClient } from "./test-client.ts";
 
@@ -27,7 +27,7 @@ export function reportOf({ quality, originBytes = {}, ...given }: ReportFields =
 /** A real WebSocket of a page on this site, after its hello. */
 export async function pageOn(url: string, origin: string, { peer, secret }: Identity): Promise<TestClient> {
   const client = await TestClient.connect(url, { origin });
-  client.send({ type: "hello", version: 1, peer, secret, policy: true });
+  client.send({ type: "hello", version: SIGNAL_VERSION, peer, secret, policy: true });
   await client.next("welcome");
   return client;
 }

@@ -3,6 +3,7 @@ import {
   decodeServerMessage,
   encodeClientMessage,
   type ServerMessage,
+  SIGNAL_VERSION,
   seededRandom,
 } from "@rivulet/sdk/protocol";
 import type { Admission } from "#signaling/admission/admission.ts";
@@ -96,7 +97,7 @@ export class Stage {
   }
 
   hello(connection: ConnectionId, { peer, secret }: Identity): Outgoing[] {
-    return this.send(connection, { type: "hello", version: 1, peer, secret });
+    return this.send(connection, { type: "hello", version: SIGNAL_VERSION, peer, secret });
   }
 
   /** Connects, sends `hello` and joins. */

@@ -5,6 +5,7 @@ import {
   decodeServerMessage,
   encodeClientMessage,
   type ServerMessage,
+  SIGNAL_VERSION,
 } from "@rivulet/sdk/protocol";
 import { type ClientOptions, WebSocket } from "ws";
 import type { Identity } from "./identities.ts";
@@ -24,7 +25,7 @@ export class TestClient extends TextSocket {
   /** Connected, after the `hello` handshake as this peer. */
   static async greet(url: string, { peer, secret }: Identity): Promise<TestClient> {
     const client = await TestClient.connect(url);
-    client.send({ type: "hello", version: 1, peer, secret });
+    client.send({ type: "hello", version: SIGNAL_VERSION, peer, secret });
     await client.next("welcome");
     return client;
   }

@@ -42,9 +42,9 @@ export class Channels {
     return `${this.#prefix}:all`;
   }
 
-  /** A swarm's membership, subscribed to while it has a local member. Other releases expect `room` in the name. */
+  /** A swarm's membership, subscribed to while it has a local member. */
   swarm(swarm: string): string {
-    return `${this.#prefix}:room:${swarm}`;
+    return `${this.#prefix}:swarm:${swarm}`;
   }
 
   /** Messages to one process. */

@@ -233,17 +233,17 @@ export class Cluster implements ClusterPort {
         if (swarm === undefined || !this.#own.has(swarm)) return [];
         return this.#update(process, message, { swarm, now });
       case "check": {
-        const differing = message.rooms.filter(([each, version]) => version !== this.#own.version(each));
+        const differing = message.swarms.filter(([each, version]) => version !== this.#own.version(each));
         const swarms = differing.map(([each]) => each);
         this.#sendVersions(process, swarms);
         return [];
       }
       case "versions":
-        for (const each of message.rooms) this.#checkVersion(process, each, message.at);
+        for (const each of message.swarms) this.#checkVersion(process, each, message.at);
         return [];
       case "ask": {
-        for (const each of message.rooms) this.#own.requestSnapshot(each);
-        const emptied = message.rooms.filter((each) => !this.#own.has(each));
+        for (const each of message.swarms) this.#own.requestSnapshot(each);
+        const emptied = message.swarms.filter((each) => !this.#own.has(each));
         this.#sendVersions(process, emptied);
         return [];
       }
@@ -337,7 +337,7 @@ export class Cluster implements ClusterPort {
   #compare(process: RemoteProcess, swarms: Iterable<string>): void {
     const versions = [...swarms].map((swarm) => [swarm, process.swarms.get(swarm)?.version ?? 0] as const);
     for (const some of chunks(versions, MAX_LISTED_SWARMS))
-      this.#send(this.#channels.process(process.id), { type: "check", rooms: some });
+      this.#send(this.#channels.process(process.id), { type: "check", swarms: some });
     // No version shows that a request to repeat a member was lost.
     for (const [swarm] of versions)
       for (const peer of process.swarms.get(swarm)?.awaited ?? []) this.#requestRepeat(swarm, peer);
@@ -346,7 +346,7 @@ export class Cluster implements ClusterPort {
   #sendVersions(process: RemoteProcess, swarms: readonly string[]): void {
     if (swarms.length === 0) return;
     const versions = swarms.map((swarm) => [swarm, this.#own.version(swarm)] as const);
-    const message = { type: "versions", at: this.#own.newest, rooms: versions } as const;
+    const message = { type: "versions", at: this.#own.newest, swarms: versions } as const;
     this.#send(this.#channels.process(process.id), message);
   }
 
@@ -354,7 +354,7 @@ export class Cluster implements ClusterPort {
     // Its last message may have been its goodbye.
     if (!this.#isUp || !this.#processes.has(process.id)) return;
     for (const swarms of chunks(process.takeSwarmsToRequest(), MAX_LISTED_SWARMS))
-      this.#send(this.#channels.process(process.id), { type: "ask", rooms: swarms });
+      this.#send(this.#channels.process(process.id), { type: "ask", swarms });
   }
 
   #subscribe(channel: string): void {

@@ -3,6 +3,7 @@ import type { Logger } from "../monitoring/logger.ts";
 import type { Outgoing } from "../outgoing.ts";
 import type { Backplane, ConnectBackplane } from "./backplane.ts";
 import type { Cluster } from "./cluster.ts";
+import { CLUSTER_VERSION, otherVersionOf } from "./messages.ts";
 
 const BEAT_MS = 1 * second;
 /** How long changes wait for more of them, to share a message. Relayed signaling messages do not wait. */
@@ -22,6 +23,8 @@ interface ClusterRunnerParts {
 export class ClusterRunner {
   readonly #parts: ClusterRunnerParts;
   readonly #listeners = new Map<string, (text: string) => void>();
+  /** The other versions that have been logged. */
+  readonly #otherVersions = new Set<number>();
   #backplane: Backplane | undefined;
   #beats: NodeJS.Timeout | undefined;
   #flush: NodeJS.Timeout | undefined;
@@ -48,7 +51,9 @@ export class ClusterRunner {
     this.#backplane = connect({
       onMessage: (channel, text) => {
         const listener = this.#listeners.get(channel);
-        if (listener) listener(text);
+        const version = otherVersionOf(text);
+        if (version !== undefined) this.#warnOf(version);
+        else if (listener) listener(text);
         else update(() => clients.deliver(cluster.receive(channel, text, now())));
       },
       onSubscribed: (channel) => update(() => cluster.subscribed(channel)),
@@ -91,5 +96,15 @@ export class ClusterRunner {
     this.#parts.cluster.goodbye();
     this.turn();
     await this.#backplane?.close();
+  }
+
+  #warnOf(version: number): void {
+    if (this.#otherVersions.has(version)) return;
+    this.#otherVersions.add(version);
+    this.#parts.logger.warn(
+      {},
+      `Another process uses cluster protocol version ${version}, and this one version ${CLUSTER_VERSION}, so their viewers do not find each other. ` +
+        `Update ${version < CLUSTER_VERSION ? "the other process" : "this process"}.`,
+    );
   }
 }

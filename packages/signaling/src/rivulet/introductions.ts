@@ -98,7 +98,7 @@ export class Introductions {
     const member = directory.member(to, content);
     const isHere = receiver !== undefined && member !== undefined && member.home === undefined;
     if (payload.kind === "introduce" && typeof payload.text === "string") {
-      // The other process may not know this member's gate or site group yet, or be of a release without them.
+      // The other process may not know this member's gate or site group yet.
       const sender = directory.member(from, content);
       const isOutsider = sender !== undefined && sender.siteGroup !== member?.siteGroup;
       if (isHere && !isOutsider && directory.swarm(content)?.isOpenTo(member))

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { WebSocket } from "ws";
 import { toHex } from "#sdk/base/bytes.ts";
 import { createIdentity } from "#sdk/platform/crypto.ts";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { TrackerLog } from "#test/contracts/tracker.ts";
 import {
   DIAL,
@@ -22,7 +23,7 @@ test("says hello first, and is up only when welcomed", TIMEOUT, async (t) => {
   tracker.announce(VIDEO, { want: 5, complete: false });
   assert.deepEqual(await server.received(1), {
     type: "hello",
-    version: 1,
+    version: SIGNAL_VERSION,
     peer: PEER,
     secret: SECRET,
     policy: false,

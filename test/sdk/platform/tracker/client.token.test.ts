@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { IceServer } from "#sdk/protocol/index.ts";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { stage, stageUp, TIMEOUT, VIDEO } from "../../../support/platform/tracker-stage.ts";
 
 test("a token is added to the URL's query", TIMEOUT, async (t) => {
@@ -122,7 +123,12 @@ test(
     const { server, log } = await stage(t, { onIceServers });
     await server.received(1);
     const turn = (credential: string) => [{ urls: ["turn:t.example"], username: "1:p", credential }];
-    server.send({ type: "welcome", version: 1, heartbeatMs: 30_000, ice: { servers: turn("first") } });
+    server.send({
+      type: "welcome",
+      version: SIGNAL_VERSION,
+      heartbeatMs: 30_000,
+      ice: { servers: turn("first") },
+    });
     await log.until("up");
     assert.deepEqual(reported, [turn("first")]);
     const again = new Promise<void>((resolve) => {

@@ -4,6 +4,7 @@ import { type TestContext, test } from "node:test";
 import { WebSocket } from "ws";
 import { reuseSocket } from "#sdk/platform/tracker/connection.ts";
 import { dialEarly } from "#sdk/platform/tracker/early-dial.ts";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { FakeServer } from "../../../support/platform/tracker-fakes.ts";
 import { stage, TIMEOUT } from "../../../support/platform/tracker-stage.ts";
 
@@ -52,7 +53,7 @@ test(
     });
     const manifests = { origins: ["https://cdn.example"], ignoreQuery: ["auth"], ignorePath: ["/s-[^/]+"] };
     await server.received(1);
-    server.send({ type: "welcome", version: 1, heartbeatMs: 30_000, manifests });
+    server.send({ type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 30_000, manifests });
     await log.until("up");
     assert.deepEqual([seen, server.targets], [[manifests], ["/"]]);
   },

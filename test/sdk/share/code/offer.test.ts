@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { WebSocket } from "ws";
 import { fromBase64Url, toBase64Url } from "#sdk/base/bytes.ts";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { readCode } from "#sdk/share/code/code-text.ts";
 import { giveLink, takeLink } from "#sdk/share/code/exchange.ts";
 import { FakeServer, FakeTimers } from "#test/support/platform/tracker-fakes.ts";
@@ -150,7 +151,7 @@ async function playServer(t: TestContext) {
   };
   const welcome = async (): Promise<Uint8Array> => {
     await server.received(1);
-    server.send({ type: "welcome", version: 1, heartbeatMs: 30_000, codes: true });
+    server.send({ type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 30_000, codes: true });
     return channel.receive();
   };
   return { server, channel, welcome };

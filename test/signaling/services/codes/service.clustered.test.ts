@@ -90,7 +90,7 @@ test("a number follows its sender to another process, and nobody else", async (t
   assert.deepEqual(JSON.parse(await moved.nextText("the guess")), { type: "code-data", data: "AA" });
 });
 
-test("codes work beside a process that ignores them, as a released one does", async (t) => {
+test("codes work beside a process that does not respond", async (t) => {
   const { connect } = new MemoryHub();
   const deaf: ConnectBackplane = (events) =>
     connect({

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { decodeServerMessage } from "#sdk/protocol/signaling/index.ts";
+import { decodeServerMessage, SIGNAL_VERSION } from "#sdk/protocol/signaling/index.ts";
 import { readCommand } from "#signaling/config/command.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { identity } from "#test/support/signaling/identities.ts";
@@ -10,7 +10,7 @@ import { TestClient } from "#test/support/signaling/test-client.ts";
 async function welcomed(t: TestContext, options: Partial<SignalingOptions>) {
   const { logger, lines } = keptLog();
   const client = await TestClient.connect((await runningServer(t, options, { logger })).url);
-  client.send({ type: "hello", version: 1, ...identity(1) });
+  client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(1) });
   return { manifests: (await client.next("welcome")).manifests, log: lines.join("\n") };
 }
 
@@ -38,7 +38,7 @@ test("lists that pages would refuse are left out of the welcome, with a warning"
 test("a page refuses a malformed or oversized description", () => {
   const good = { origins: [], ignoreQuery: [], ignorePath: [] };
   for (const bad of [null, {}, { ...good, origins: [1] }, { ...good, ignorePath: ["x".repeat(513)] }]) {
-    const text = JSON.stringify({ type: "welcome", version: 1, heartbeatMs: 1, manifests: bad });
+    const text = JSON.stringify({ type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 1, manifests: bad });
     assert.throws(() => decodeServerMessage(text), { code: "message-malformed" });
   }
 });

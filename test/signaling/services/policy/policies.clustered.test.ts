@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { MemoryHub, type SignalingServer, type SitePolicies } from "#signaling/index.ts";
 import { contentNo, dialNo, identity } from "../../../support/signaling/identities.ts";
 import { runningServer } from "../../../support/signaling/running-server.ts";
@@ -21,7 +22,7 @@ async function pair(t: TestContext, policies: SitePolicies): Promise<[SignalingS
 
 async function page(server: SignalingServer, n: number, origin = SITE): Promise<TestClient> {
   const client = await TestClient.connect(server.url, { origin });
-  client.send({ type: "hello", version: 1, ...identity(n), policy: true });
+  client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(n), policy: true });
   await client.next("welcome");
   await client.announce(content);
   return client;

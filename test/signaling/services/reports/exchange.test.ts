@@ -107,16 +107,16 @@ test("responses are cached, and figures that were handed over meanwhile count on
 });
 
 fullTest(
-  "a process of an earlier release delays the status and a shutdown, and prevents neither",
+  "a process that does not respond delays the status and a shutdown, and prevents neither",
   async (t) => {
     const hub = new MemoryHub();
-    const earlier: ConnectBackplane = (events) =>
+    const silent: ConnectBackplane = (events) =>
       hub.connect({
         ...events,
         onMessage: (channel, text) => channel.includes("audience") || events.onMessage(channel, text),
       });
     const current = await runningServer(t, {}, {}, hub.connect);
-    await runningServer(t, {}, {}, earlier);
+    await runningServer(t, {}, {}, silent);
     await untilKnows(current, 2);
     await watch(current, 1);
     const { processes, totals } = await current.status();
@@ -143,7 +143,7 @@ test("a message of another version, or with a wrong number or name, is ignored",
   assert.deepEqual(decodeAudienceMessage(text), { from, message });
   const wrong = [
     ...["1e999", "1e300", "null", '"1"', "4711,0"].map((value) => text.replace("4711", value)),
-    text.replace('"v":1', '"v":2'),
+    text.replace(/"v":\d+/, '"v":1'),
     text.replace(SITE, "no site"),
     text.replace("cdn/a", "a".repeat(201)),
     text.slice(1),
@@ -169,11 +169,11 @@ test("the causes of all processes are added up by site, for as long as pages rep
   assert.deepEqual(await causes(), { "urls-differ": 1 });
 });
 
-test("packaged apps have a row, which travels under a name with a host, as processes of 0.6.0 require", () => {
+test("packaged apps have a row, which reaches other processes", () => {
   const stage = new AudienceStage();
   stage.page({ site: "file://" }).report({ peerBytes: 5 });
   const part = stage.audience.part({ period: "hour" });
   const text = encodeAudienceMessage("0123456789abcdef", { type: "part", id: 1, part });
-  assert.deepEqual([part.rows[0]?.site, JSON.parse(text).part.rows[0].site], ["file://", "file://localhost"]);
+  assert.equal(part.rows[0]?.site, "file://");
   assert.deepEqual(decodeAudienceMessage(text)?.message, { type: "part", id: 1, part });
 });

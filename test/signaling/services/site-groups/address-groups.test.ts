@@ -88,10 +88,9 @@ test("one viewer that reaches nobody does not open the office", () => {
   assert.deepEqual(stage.listedTo(stage.at(OFFICE)), idsOf(staff));
 });
 
-test("rooms, released pages, seeders by themselves and private addresses form no group; nor any with the option 0", () => {
+test("rooms, seeders by themselves and private addresses form no group; nor any with the option 0", () => {
   const rows = [
     [OFFICE, "room", 5],
-    [OFFICE, "released", 5],
     [OFFICE, "seeder", 5],
     ["127.0.0.1", "page", 5],
     ["172.20.0.1", "page", 5],

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { MemoryHub, type SignalingServer } from "#signaling/index.ts";
 import { plant } from "../../../support/cli/run-cli.ts";
 import { fullTest } from "../../../support/full.ts";
@@ -20,7 +21,7 @@ const from = (address: string) => ({ headers: { "x-forwarded-for": address } });
 
 async function page(url: string, n: number, address: string): Promise<TestClient> {
   const client = await TestClient.connect(url, from(address));
-  client.send({ type: "hello", version: 1, ...identity(n), policy: true });
+  client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(n), policy: true });
   await client.next("welcome");
   return client;
 }

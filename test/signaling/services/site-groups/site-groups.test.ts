@@ -26,22 +26,16 @@ test("a claim comes before the table, and a named group is closed from its first
   assert.equal(stage.relays(floor, desk), false);
 });
 
-test("rooms cross groups, also those that are off; a released page's content does not", () => {
+test("rooms cross groups, also those that are off", () => {
   const stage = new GroupStage(TABLE);
-  const [outsider, room, released] = [
-    stage.at(HOME),
-    stage.at("10.8.0.1", "room"),
-    stage.at("10.0.0.1", "released"),
-  ];
+  const [outsider, room] = [stage.at(HOME), stage.at("10.8.0.1", "room")];
   assert.deepEqual(stage.listedTo(outsider), [room.peer]);
-  stage.join(released.connection);
-  assert.deepEqual(stage.listedTo(outsider), idsOf([room, released]), "it announced as a room does");
 });
 
-test("a group that is off tells its pages why, and keeps released pages from each other", () => {
+test("a group that is off tells its pages why, and keeps them from each other", () => {
   const stage = new GroupStage(TABLE);
   assert.deepEqual(stage.at("10.8.0.1").policy, { ...OPEN_POLICY, mode: "off", bySiteGroup: "mode" });
-  const [ann, bob] = [stage.at("10.8.0.2", "released"), stage.at("10.8.0.3", "released")];
+  const [ann, bob] = [stage.at("10.8.0.2"), stage.at("10.8.0.3")];
   assert.deepEqual([stage.listedTo(ann), stage.relays(ann, bob)], [[], false]);
 });
 
@@ -51,7 +45,6 @@ test("a group that only downloads meets its seeder, or the group that it names",
   const [phone, guest] = [stage.at("10.9.0.1"), stage.at("203.0.113.7")];
   assert.deepEqual(phone.policy, { ...OPEN_POLICY, uploads: false, bySiteGroup: "uploads" });
   assert.deepEqual([stage.listedTo(phone), stage.listedTo(guest)], [[desk.peer], [seeder.peer]]);
-  assert.deepEqual(stage.listedTo(stage.at("10.9.0.2", "released")), [], "it cannot be told not to upload");
 });
 
 test("a group never lifts the site's policy", () => {

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { natProbeUrls } from "#sdk/platform/tracker/ice-servers.ts";
+import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { readCommand } from "#signaling/config/command.ts";
 import type { SignalingOptions, SignalingServer } from "#signaling/index.ts";
 import { program } from "../../../../scripts/setup/programs.mjs";
@@ -17,9 +18,9 @@ import { TestClient } from "../../../support/signaling/test-client.ts";
 const metricsOf = async (server: SignalingServer) =>
   samplesOf(await (await fetch(httpUrl(server, "/metrics"))).text());
 
-async function handout(server: SignalingServer, headers: Record<string, string>) {
-  const client = await TestClient.connect(server.url, { headers });
-  client.send({ type: "hello", version: 1, ...identity(1) });
+async function handout(server: SignalingServer) {
+  const client = await TestClient.connect(server.url);
+  client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(1) });
   return (await client.next("welcome")).ice;
 }
 
@@ -47,18 +48,13 @@ test("junk gets no response, and the metrics count both", async (t) => {
   assert.equal(metrics.get('rivulet_stun_requests_total{result="malformed"}'), 1);
 });
 
-test("a client is given the STUN server under the host that it dialled, or only the port, or stunUrls", async (t) => {
+test("a client is given the STUN port, or stunUrls", async (t) => {
   const server = await runningServer(t, { stunPort: 0 });
   const { stunPort } = server;
-  const origin = "https://www.example";
-  assert.deepEqual(await handout(server, { origin, host: "signal.example" }), {
-    servers: [{ urls: [`stun:signal.example:${stunPort}`] }],
-    stunPort,
-  });
-  assert.deepEqual(await handout(server, { origin }), { servers: [], stunPort });
+  assert.deepEqual(await handout(server), { servers: [], stunPort });
   const urls = ["stun:direct.example:443"];
   const behindCdn = await runningServer(t, { stunPort: 0, stunUrls: urls });
-  assert.deepEqual(await handout(behindCdn, { host: "signal.example" }), { servers: [{ urls }] });
+  assert.deepEqual(await handout(behindCdn), { servers: [{ urls }] });
 });
 
 test("the second port serves STUN too, also beside stunUrls, and is in no URL that connections use", async (t) => {
@@ -71,9 +67,9 @@ test("the second port serves STUN too, also beside stunUrls, and is in no URL th
       (await requestBinding(socket, "127.0.0.1", stunAltPort)).mapped?.port,
       socket.address().port,
     );
-    const ice = (await handout(server, { host: "direct.example" })) ?? assert.fail();
+    const ice = (await handout(server)) ?? assert.fail();
     const used = first.stunUrls ? "stun:direct.example" : `stun:direct.example:${stunPort}`;
-    assert.deepEqual(ice.servers, [{ urls: [used] }]);
+    assert.deepEqual(ice.servers, first.stunUrls ? [{ urls }] : []);
     assert.deepEqual(natProbeUrls(ice, "wss://direct.example"), [used, `stun:direct.example:${stunAltPort}`]);
   }
 });
@@ -94,7 +90,7 @@ test("two peers behind symmetric NATs are listed to each other only if the serve
       const client = await TestClient.connect(server.url, {
         headers: { "x-forwarded-for": `203.0.11${n}.7` },
       });
-      client.send({ type: "hello", version: 1, ...identity(n) });
+      client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(n) });
       await client.next("welcome");
       client.send({ type: "announce", content: contentNo(1), want: 8, complete: false, nat: "symmetric" });
       listed.push((await client.next("peers")).peers.length);

@@ -6,6 +6,7 @@ const FORWARD_UPGRADE =
 export const CORRECT_URL = "Point the URL at rivulet-signal.";
 
 const FIXES: ReadonlyMap<string, string> = new Map([
+  ["version", "Use one release for the server, the site's scripts and this command."],
   ["token-missing", "Set data-token on the tag. If your code supplies the token, pass --token."],
   ["token-expired", "Issue a new token, and cache the page for less time than its token lasts."],
   ["token-invalid", "Sign it with the server's secret or key, and for its --token-audience."],

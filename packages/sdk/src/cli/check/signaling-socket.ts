@@ -14,6 +14,7 @@ import {
   type ServerMessage,
   SIGNAL_VERSION,
 } from "../../protocol/signaling/index.ts";
+import { refusalText, versionMismatch } from "../../protocol/signaling/version.ts";
 import { whyBlocked } from "./addresses.ts";
 import { fail, stop } from "./checklist.ts";
 import { serverError, USER_AGENT, unreachable } from "./http-client.ts";
@@ -48,7 +49,7 @@ export async function connect({ options, visitor, token }: Setup, policy: boolea
     for (;;) {
       const event = await received.next().catch(() => undefined);
       const message = attempt(() => decodeServerMessage(String(event?.value?.[0])));
-      if (message?.type === "error") throw new Refusal(message.code, message.message);
+      if (message?.type === "error") throw new Refusal(message.code, refusalText(message));
       if (!message || message.type === type)
         return message as Extract<ServerMessage, { type: Type }> | undefined;
     }
@@ -64,7 +65,7 @@ export async function connect({ options, visitor, token }: Setup, policy: boolea
     const welcome = await next("welcome");
     if (!welcome) fail(`${url} opens a WebSocket, but sends no Rivulet welcome.`, CORRECT_URL);
     if (welcome.version !== SIGNAL_VERSION)
-      fail(`${url} uses protocol version ${welcome.version}.`, "Run one release everywhere.");
+      throw new Refusal("version", versionMismatch({ server: welcome.version, client: SIGNAL_VERSION }));
     return { peer, welcome, send, next, close: () => ws.close(1000) };
   } catch (error) {
     ws.terminate();

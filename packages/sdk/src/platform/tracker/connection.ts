@@ -13,6 +13,7 @@ import {
   type SignalErrorCode,
   type WelcomeMessage,
 } from "../../protocol/signaling/index.ts";
+import { refusalText, versionMismatch } from "../../protocol/signaling/version.ts";
 
 /** The signaling server, and the peer that connects to it. */
 export interface TrackerTarget {
@@ -189,7 +190,7 @@ export class TrackerConnection {
     const { version, heartbeatMs, ice } = welcome;
     if (this.#state !== "handshake") return;
     if (version !== SIGNAL_VERSION) {
-      const message = `The signaling server uses protocol version ${version}, this peer version ${SIGNAL_VERSION}.`;
+      const message = versionMismatch({ server: version, client: SIGNAL_VERSION });
       return this.#end(new RivuletError("signaling-refused", message));
     }
     this.#heartbeatMs = Math.max(heartbeatMs, MIN_HEARTBEAT_MS);
@@ -229,7 +230,7 @@ const FINAL_CLOSES = new Map<number, string>([
 
 /** The server's refusal as an error, with the server's message as its `cause`. */
 export function refusal(message: ErrorMessage): RivuletError {
-  const text = `The signaling server refused (${message.code}): ${message.message}`;
+  const text = `The signaling server refused (${message.code}): ${refusalText(message)}`;
   return new RivuletError("signaling-refused", text, { cause: message });
 }
 

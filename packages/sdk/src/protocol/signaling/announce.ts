@@ -28,7 +28,7 @@ export interface AnnounceMessage {
   readonly free?: number;
   /** The swarm is that of one file. The peer can do without it, so it is the first to be refused. */
   readonly file?: boolean;
-  /** The peer only seeds a title that it has watched, and dials nobody here. Servers up to 0.5.0 ignore it. */
+  /** The peer only seeds a title that it has watched, and dials nobody here. */
   readonly watched?: boolean;
   /** The swarm is guarded, and `content` is the hash of `guardedSwarmName`. */
   readonly title?: Title;

@@ -39,7 +39,7 @@ export const SIGNAL_ERROR_CODES = [
   "too-large", // A message or its `signal` exceeds the limit. Send less, or check `maxMessageBytes`.
   "unknown-type", // The message's `type` is unknown. Upgrade the server.
   // the sender's identity
-  "version", // The client speaks another protocol version. Upgrade the older side.
+  "version", // The client speaks another protocol version. Update the side that the message names.
   "bad-secret", // The peer id does not match the secret. Derive the id from the secret.
   "not-greeted", // `hello` was not the first message, or came too late. Send it right after connecting.
   "already-greeted", // A second `hello` has another peer id. Open a connection per id.

@@ -4,7 +4,7 @@ import { type Fields, malformed } from "./fields.ts";
 /*
  * peer -> server, the first message on a connection
  *
- *   { "type": "hello", "version": 1, "peer": <32 hex digits>, "secret": <64 hex digits>, "policy"?: true | false,
+ *   { "type": "hello", "version": 2, "peer": <32 hex digits>, "secret": <64 hex digits>, "policy"?: true | false,
  *     "seeder"?: true }
  *
  * peer     the first 16 bytes of SHA-256(the secret's 32 bytes)
@@ -18,11 +18,11 @@ export interface HelloMessage {
   readonly peer: PeerId;
   readonly secret: string;
   /**
-   * True: a page that delivers a site's content, and follows its policy. False: a room, a share or a seeder, to which no
-   * policy applies. Releases up to 0.2.0 leave it out.
+   * True: a page that delivers a site's content, and follows its policy. Otherwise: a room, a share or a seeder, to which no
+   * policy applies.
    */
   readonly policy?: boolean;
-  /** With `policy: false`: a seeder of a site's content, which belongs to the site group that it is in. */
+  /** Without `policy`: a seeder of a site's content, which belongs to the site group that it is in. */
   readonly seeder?: boolean;
 }
 

@@ -54,6 +54,7 @@ export {
   type VisitGroup,
 } from "./report.ts";
 export { decodeServerMessage, encodeServerMessage, type ServerMessage } from "./server-message.ts";
+export { versionMismatch } from "./version.ts";
 export {
   decodeTitle,
   guardedSwarmName,

@@ -43,7 +43,7 @@ export interface IntroducedMessage {
 /** An SDP offer, answer or ICE candidate. Only its size and shape are checked here. */
 export type SignalData = Readonly<Record<string, unknown>>;
 
-/** Peers of all releases ignore a candidate of an unknown dial. It wakes a waiting page, and shows whether a peer has left. */
+/** Peers ignore a candidate of an unknown dial. It wakes a waiting page, and shows whether a peer has left. */
 export const PROBE = { dial: "0000000000000000" as DialId, signal: { type: "candidate" } };
 
 export function decodeIntroduceMessage(fields: Fields): IntroduceMessage {

@@ -34,7 +34,7 @@ const MAX_SITE_GROUP_LENGTH = 64;
 export interface PeerListing {
   readonly peer: PeerId;
   readonly complete: boolean;
-  /** It is in the requester's network or region. Servers up to 0.2.0 never set this. */
+  /** It is in the requester's network or region. */
   readonly near?: boolean;
   /** It is a seeder, or plays the requester's track and is not behind it: it gets the segments that the requester needs. */
   readonly plays?: boolean;

@@ -9,7 +9,7 @@ import type { Fields } from "./fields.ts";
  */
 export interface PingMessage {
   readonly type: "ping";
-  /** The sender reached none of its peers. A field, not a message: older servers refuse unknown types. */
+  /** The sender reached none of its peers. */
   readonly unreachable?: UnreachableCause;
 }
 

@@ -17,7 +17,7 @@ interface Lookup {
   awaited: number;
 }
 
-/** A process of an earlier release never responds. */
+/** A process that has just died never responds. */
 const RESPONSE_MS = 1 * second;
 
 /**

@@ -13,7 +13,7 @@ import {
 } from "./exchange-messages.ts";
 import type { Part } from "./summary.ts";
 
-/** How long responses are awaited. A process of an earlier release never sends one. */
+/** How long responses are awaited. A process that has just died never sends one. */
 const RESPONSE_MS = 1 * second;
 /** How long the responses for a selection are used again, and for how many selections. Further requests wait. */
 const CACHE_MS = 2 * second;
@@ -139,7 +139,7 @@ export class AudienceExchange {
     this.#parts.runner?.publish(this.#channel(to), text);
   }
 
-  /** For requests; with an id, for what is sent to that process. Earlier releases use neither. */
+  /** For requests; with an id, for what is sent to that process. */
   #channel(id?: ProcessId): string {
     return `${this.#parts.options.redisPrefix}:audience${id === undefined ? "" : `:${id}`}`;
   }

@@ -151,13 +151,13 @@ test("byte ranges of a file that grows are pushed, though the CDN names another 
     writePlaylist("index.m3u8", mediaPlaylist(Array(count).fill("#EXT-X-BYTERANGE:4000\nall.ts")));
   };
   const [ann, bob] = [await viewer(1, { track: "all.ts#*" }), await viewer(2, { track: "all.ts#*" })];
-  const released = await viewer(3, { track: "all.ts" });
+  const whole = await viewer(3, { track: "all.ts" });
   air(1);
-  for (const one of [ann, bob, released]) await ask(one, 0);
+  for (const one of [ann, bob, whole]) await ask(one, 0);
   air(2);
   await ask(ann, 1);
   assert.deepEqual(
-    [await bob.pushed(), await released.pushed()],
+    [await bob.pushed(), await whole.pushed()],
     [{ "all.ts": hashOf(file.subarray(4000, 8000)) }, {}],
   );
 });

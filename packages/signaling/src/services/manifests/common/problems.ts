@@ -116,7 +116,7 @@ export class Problems {
     this.report(
       `ring ${folderOf(name)}`,
       `${quoted(folderOf(name))} reuses a few segment names in a ring, so pages that send no sequence numbers load them from the origin. ` +
-        "Update Rivulet's scripts, or pass `sequence` in a custom loader's `playback.segments`.",
+        "Pass `sequence` in a custom loader's `playback.segments`.",
     );
   }
 

@@ -82,7 +82,7 @@ function emptyView({ selection }: StatusBody): View {
     "empty",
     `No viewers in the ${PERIODS[selection.period].toLowerCase()}`,
     h("p", null, "A page appears here with its first report, shortly after it connects to this server."),
-    h("p", null, "Pages send none with --report-ms 0, or with Rivulet 0.2.0 and earlier."),
+    h("p", null, "Pages send none with --report-ms 0, or if their scripts use another protocol version."),
     h(
       "p",
       null,
