@@ -69,7 +69,7 @@ describe("The debug panel", () => {
   );
 
   it(
-    "warns whenever nothing is saved, and leaves out what an earlier release's engine does not tell",
+    "warns whenever nothing is saved",
     onStage(({ source, panel, texts }) => {
       const show = (stats: RivuletStats, state = "running") => {
         Object.assign(source, { stats, state });
@@ -82,9 +82,6 @@ describe("The debug panel", () => {
       equal(show(NO_STATS), "No listed file and no video segment has been downloaded yet.");
       equal(show({ ...NO_STATS, storeBytes: 9 }), "Everything came from this browser's cache.");
       equal(show(NO_STATS, "origin-only").startsWith("Rivulet is not running"), true);
-      const { originReasons: _, quality: __, group: ___, ...earlier } = STATS;
-      show(earlier);
-      equal(texts("section:not([hidden]) h3").join(), "Health,Peers,Resources");
     }),
   );
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, afterEach, before, beforeEach, describe, it, type TestContext } from "node:test";
+import { SHARED } from "#sdk/platform/page-shared.ts";
 import { casesOf, fullTest } from "../../support/full.ts";
 import { bundlePage } from "../../support/pages/bundle-page.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
@@ -60,7 +61,7 @@ const BUILT = Object.fromEntries(
 const ours = (viewer: Viewer) => viewer.console.filter((line) => line.startsWith("[rivulet]"));
 
 /** A page logs each cause once, and the tests share a page. */
-const forgetSaid = ({ page }: Viewer) => page.evaluate('globalThis[Symbol.for("rivulet.said")]?.clear()');
+const forgetSaid = ({ page }: Viewer) => page.evaluate(`globalThis[Symbol.for("${SHARED}said")]?.clear()`);
 
 async function observe(
   { page }: Viewer,

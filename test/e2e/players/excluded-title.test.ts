@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SHARED } from "#sdk/platform/page-shared.ts";
 import { casesOf } from "#test/support/full.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { numberedSegments, openMappedStage } from "./support/mapped-stage.ts";
@@ -23,7 +24,7 @@ const recorder = (cdn: string) => `{
 
 /** As the page does every 5 s, once peers have been connected for long. */
 const LOOK = `{
-  const symptoms = Rivulet.current[Symbol.for("rivulet.symptoms")];
+  const symptoms = Rivulet.current[Symbol.for("${SHARED}symptoms")];
   symptoms.looksWithPeers = 3;
   symptoms.look();
 }`;

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { type Files, fixture } from "../../released/fixture.ts";
 import { expectAudio, hearsTones, MUSIC, staysStereo } from "./support/call-audio.ts";
 import type { CallPage } from "./support/call-page.ts";
 import {
@@ -9,7 +8,6 @@ import {
   type CallStage,
   connectionStates,
   openCallStage,
-  ordered,
   restartsAlone,
   talk,
 } from "./support/call-stage.ts";
@@ -68,25 +66,6 @@ describe("a call's audio", () => {
     assert.deepEqual(settings[2], settings[0]);
     assert.deepEqual(settings[3], [true, true, true, 1]);
   });
-
-  for (const isPolite of [true, false]) {
-    it(`reaches ${isPolite ? "a polite" : "an impolite"} member of 0.2.0 in mono, at the chosen bitrate`, async (t) => {
-      const enter = stage.room(t);
-      const pair = await ordered([await enter(), await enter()], isPolite);
-      const [released, current] = pair;
-      await released.page.addScriptTag({
-        content: new TextDecoder().decode(fixture<Files>("call")["rivulet-call.js"]),
-      });
-      await released.run("here.join(RivuletCall.joinCall)");
-      await current.run(() => here.join());
-      await current.run((options) => here.sendTones(options), MUSIC);
-      await released.run(() => here.sendTones({ label: "music" }));
-      await expectAudio(t, pair, ["mono", 128]);
-      await expectAudio(t, [current, released], ["mono", 32]);
-      for (const each of pair) await each.run(() => here.send());
-      for (const each of pair) await restartsAlone(each, pair);
-    });
-  }
 
   it("stays mono, and connected, in a browser that refuses edited descriptions", async (t) => {
     const enter = stage.room(t);

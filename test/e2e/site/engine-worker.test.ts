@@ -177,7 +177,6 @@ describe("the engine's worker", () => {
   fullTest(
     "says what to fix when the script that the site named is missing, or of another release",
     async () => {
-      // The first message of the worker of release 0.2.0.
       stage.origin.files.set("/old.js", Buffer.from('postMessage({ version: "0.2.0", hasChannels: true })'));
       await assertInPage(
         await open('data-engine-worker="/none.js"'),

@@ -18,6 +18,8 @@ import { root } from "../../../scripts/root.mjs";
 const DIST = join(root, "packages/sdk/dist");
 const built = (name: string) => readFileSync(join(DIST, name), "utf8");
 const other = (name: string) => built(name).replaceAll(`"${VERSION}"`, '"9.9.9"');
+const refusalOf = (script: string, version = VERSION) =>
+  new RegExp(`${script} is not from Rivulet ${version}, .* Update all scripts`);
 const hashOf = (text: string) => `sha384-${createHash("sha384").update(text).digest("base64")}`;
 const HASH = hashOf(built("rivulet.js"));
 const CHECKED = `integrity="${HASH}" crossorigin`;
@@ -128,29 +130,23 @@ describe("rivulet.js", () => {
     assert.equal(await viewer.page.evaluate("window.tampered"), true);
   });
 
-  for (const missing of casesOf([["site", "core", "worker"], ["core"], ["worker"]]))
-    it(`takes rivulet-engine.js where the site does not serve ${missing.join(", ")}`, async () => {
-      for (const name of missing) cdn.faults.set(`/rivulet-${name}.js`, { status: 404 });
-      assert.equal(await open(tag()), "running");
+  for (const missing of casesOf(["core", "site", "worker"]))
+    it(`names rivulet-${missing}.js where the site does not serve it, and leaves the page to the origin`, async () => {
+      cdn.faults.set(`/rivulet-${missing}.js`, { status: 404 });
+      assert.match(await open(tag()), new RegExp(`rivulet-${missing}\\.js\\S* did not load`));
       assertRight(stage, await fetchAll(viewer, ["a.bin"]));
-      assert.deepEqual([cdn.log.requests("/rivulet-engine.js").length, complaints()], [1, []]);
     });
 
-  for (const [how, attributes, requests] of [
-    ["with data-engine does not request", whole, 0],
-    ["starts where the site does not serve", () => "", 1],
-  ] as const)
-    fullTest(`in a viewer's page ${how} rivulet-waiting-reports.js`, async () => {
-      cdn.faults.set("/rivulet-waiting-reports.js", { status: 404 });
-      const outcome = await open(`<script src="${cdn.url}/rivulet.js" ${attributes()}></script><script>
-        own = new Rivulet.Rivulet({ signal: "${stage.signalUrl}" });
-        own.measure(document.createElement("video"));
-        own.ready</script>`);
-      assert.deepEqual(
-        [outcome, cdn.log.requests("/rivulet-waiting-reports.js").length, complaints()],
-        ["running", requests, []],
-      );
-    });
+  fullTest("in a viewer's page with data-engine does not request rivulet-waiting-reports.js", async () => {
+    const outcome = await open(`<script src="${cdn.url}/rivulet.js" ${whole()}></script><script>
+      own = new Rivulet.Rivulet({ signal: "${stage.signalUrl}" });
+      own.measure(document.createElement("video"));
+      own.ready</script>`);
+    assert.deepEqual(
+      [outcome, cdn.log.requests("/rivulet-waiting-reports.js"), complaints()],
+      ["running", [], []],
+    );
+  });
 
   fullTest("finds its scripts from the short address that jsDelivr serves itself", async () => {
     serve(cdn, "/npm/@rivulet/sdk", built("rivulet.js"));
@@ -237,59 +233,50 @@ describe("rivulet.js", () => {
     assert.deepEqual([outcome, consoleLines()], ["running", []]);
   });
 
-  fullTest("says its version, and names each script of another one once", async (t) => {
-    // Its Service Worker would control the later tests' pages.
-    t.after(() => tabs.delete(undefined));
-    for (const name of ["rivulet-beacon.js", "rivulet-panel.js"]) serve(cdn, `/${name}`, other(name));
-    for (const name of ["rivulet-sw.js", "rivulet.js"]) serve(stage.origin, `/${name}`, other(name));
-    assert.equal(
-      await open(
-        `${tag('data-worker="/rivulet-sw.js" data-beacon="/visits"')}<script src="/rivulet.js"></script>`,
-      ),
-      "running",
-    );
-    await opensPanel();
+  it("refuses a script of another release with one message, and leaves the page to the origin", async () => {
+    serve(cdn, "/rivulet-site.js", other("rivulet-site.js"));
+    assert.match(await open(tag()), refusalOf("rivulet-site.js"));
+    assertRight(stage, await fetchAll(viewer, ["a.bin"]));
+    assert.equal(complaints().length, 1);
+    assert.deepEqual(cdn.log.requests("/rivulet-diagnosis.js"), []);
     assert.equal(await viewer.page.evaluate("Rivulet.version"), VERSION);
-    assert.equal(await viewer.page.evaluate("Rivulet.Rivulet.version"), VERSION);
-    const lines = await waitFor(complaints, { until: ({ length }) => length >= 4 });
-    assert.deepEqual(lines.map((line) => /mixes Rivulet (.*)\. Serve/.exec(line)?.[1]).sort(), [
-      `${VERSION} with rivulet-beacon.js of 9.9.9`,
-      `${VERSION} with rivulet-panel.js of 9.9.9`,
-      `${VERSION} with rivulet-sw.js of 9.9.9`,
-      `9.9.9 with rivulet.js of ${VERSION}`,
-    ]);
+    await viewer.page.evaluate(`localStorage.setItem("rivulet: segments", "1"), Rivulet.forget()`);
+    assert.equal(await viewer.page.evaluate("localStorage.length"), 0);
   });
 
-  fullTest("is named by a rivulet-hls.js of another version", async () => {
+  fullTest("refuses a Service Worker of another release", async (t) => {
+    // It would control the later tests' pages.
+    t.after(() => tabs.delete(undefined));
+    serve(stage.origin, "/rivulet-sw.js", other("rivulet-sw.js"));
+    assert.equal(await open(tag('data-worker="/rivulet-sw.js"')), "running");
+    await waitFor(() => refusalOf("rivulet-sw.js").test(complaints().join()));
+    assert.equal(
+      await viewer.page.evaluate("fetch('/a.bin').then((got) => got.blob()).then(({ size }) => size)"),
+      100_000,
+    );
+  });
+
+  fullTest("is refused by a rivulet-early.js of another release", async () => {
+    serve(cdn, "/rivulet-early.js", other("rivulet-early.js"));
+    await open(`<script src="${cdn.url}/rivulet-early.js"></script>${tag()}`);
+    await waitFor(() => refusalOf("rivulet.js", "9.9.9").test(complaints().join()));
+  });
+
+  fullTest("is refused by a rivulet-hls.js of another release", async () => {
     serve(cdn, "/hls.js", readFileSync(join(root, "node_modules/hls.js/dist/hls.min.js"), "utf8"));
     serve(cdn, "/rivulet-hls.js", other("rivulet-hls.js"));
     serve(cdn, "/video.m3u8", "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2,\n1.ts\n#EXT-X-ENDLIST\n");
     await open(`${tag()}<script src="${cdn.url}/hls.js"></script><script src="${cdn.url}/rivulet-hls.js"></script>
       <script>new Hls({ startFragPrefetch: true }).loadSource("${cdn.url}/video.m3u8")</script>`);
-    await waitFor(() => complaints().join().includes(`9.9.9 with rivulet.js of ${VERSION}`));
+    await waitFor(() => refusalOf("rivulet.js", "9.9.9").test(complaints().join()));
   });
 
-  fullTest("leaves it to share() to name a worker of another version", async () => {
+  fullTest("leaves it to share() to refuse a worker of another release", async () => {
     serve(stage.origin, "/worker.js", other("rivulet-share-worker.js"));
-    await open(`${tag()}<script type="module">import { share } from "/sdk/share.js";
-      share([new File(["text"], "a.txt")], { signal: "${stage.signalUrl}", workerUrl: "/worker.js" })</script>`);
-    await waitFor(() => complaints().join().includes(`${VERSION} with rivulet-share-worker.js of 9.9.9`));
+    await open(tag());
+    const outcome = await viewer.page.evaluate(`import("/sdk/share.js")
+      .then(({ share }) => share([new File(["text"], "a.txt")], { signal: "${stage.signalUrl}", workerUrl: "/worker.js" }))
+      .then(({ ready }) => ready).catch(({ message }) => message)`);
+    assert.match(String(outcome), refusalOf("rivulet-share-worker.js"));
   });
-
-  fullTest("is named by the engine when it has no version, as that of 0.1.0", async () => {
-    serve(cdn, "/rivulet.js", `${built("rivulet.js")}delete Rivulet.version`);
-    assert.equal(await open(tag(whole())), "running");
-    assert.match(complaints().join(), /with rivulet\.js of 0\.1\.0/);
-  });
-
-  fullTest(
-    "names the engine of 0.1.0, which has no version and fewer exports, and leaves the page to the origin",
-    async () => {
-      const exported = `export { Rivulet, browserEnvironment } from "${stage.origin.url}/sdk/rivulet-engine.js"`;
-      serve(cdn, "/rivulet-engine.js", exported);
-      assert.match(await open(tag(whole())), /from one release\.$/);
-      assertRight(stage, await fetchAll(viewer, ["a.bin"]));
-      assert.match(complaints().join(), /with rivulet-engine\.js of 0\.1\.0/);
-    },
-  );
 });

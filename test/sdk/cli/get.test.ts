@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { warnOfMissingSource } from "#sdk/cli/connection-warnings.ts";
 import { reportReceiving } from "#sdk/cli/get.ts";
+import { refusal } from "#sdk/platform/tracker/connection.ts";
 import type { ShareEvents, SharePeer, ShareProgress } from "#sdk/share/transfer/share.ts";
 
 const PEER: SharePeer = {
@@ -27,8 +28,8 @@ const PROGRESS: Omit<ShareProgress, "peers"> = {
   error: undefined,
 };
 
-/** Lets `reportReceiving` handle a wrong password, at a receiver with this many files and peers. */
-async function afterWrongPassword(files: number, peers: number) {
+/** Lets `reportReceiving` handle a problem, at a receiver with this many files and peers. */
+async function afterProblem(error: RivuletError, files: number, peers: number) {
   const listeners = new Map<string, (event: never) => void>();
   const printed: string[] = [];
   const share = {
@@ -48,26 +49,35 @@ async function afterWrongPassword(files: number, peers: number) {
   reportReceiving(share, output).catch((error: unknown) => {
     ended = error;
   });
-  const error = new RivuletError("password-wrong", "The password is wrong. Nothing was sent.");
   (listeners.get("problem") as (event: ShareEvents["problem"]) => void)({ error });
   await new Promise(setImmediate);
   return { ended: ended === error, printed: printed.join("\n") };
 }
 
+const WRONG_PASSWORD = new RivuletError("password-wrong", "The password is wrong. Nothing was sent.");
+
+test("a server of another protocol version ends a receiver, unless it still has a peer", async () => {
+  const error = refusal({ type: "error", code: "version", message: "No." });
+  assert.deepEqual(await afterProblem(error, 3, 0), { ended: true, printed: "" });
+  const { ended, printed } = await afterProblem(error, 3, 1);
+  assert.equal(ended, false);
+  assert.match(printed, /Update the signaling server/);
+});
+
 test("a wrong password ends a receiver that has no peers and no files", async () => {
-  assert.deepEqual(await afterWrongPassword(0, 0), { ended: true, printed: "" });
+  assert.deepEqual(await afterProblem(WRONG_PASSWORD, 0, 0), { ended: true, printed: "" });
 });
 
 test("a peer's wrong password does not end a receiver that has other peers", async () => {
   for (const files of [0, 3]) {
-    const { ended, printed } = await afterWrongPassword(files, 1);
+    const { ended, printed } = await afterProblem(WRONG_PASSWORD, files, 1);
     assert.equal(ended, false);
     assert.equal(printed, "Rejected a peer with a different password.");
   }
 });
 
 test("a receiver that has files but no peers gets advice in case its own password is wrong", async () => {
-  const { ended, printed } = await afterWrongPassword(3, 0);
+  const { ended, printed } = await afterProblem(WRONG_PASSWORD, 3, 0);
   assert.equal(ended, false);
   assert.match(printed, /different password\. If yours is wrong, press Ctrl-C and try again\.$/);
 });

@@ -31,7 +31,7 @@ function randomDownload(seed: number): Download {
     joinsMs: sometime(0),
     leavesMs: sometime(Infinity),
     stallsMs: sometime(Infinity),
-    isOld: random.below(4) === 0,
+    lacksGzip: random.below(4) === 0,
   }));
   return {
     holders,

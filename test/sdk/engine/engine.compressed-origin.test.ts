@@ -22,7 +22,7 @@ test("peers send the end of the file while the origin sends its beginning, and b
 });
 
 test("peers that cannot shorten the stream are not asked: they lack the end, or do not compress", () => {
-  for (const holder of [{ has: (piece: number) => piece < PIECES - 1 }, { isOld: true }])
+  for (const holder of [{ has: (piece: number) => piece < PIECES - 1 }, { lacksGzip: true }])
     assert.equal(
       downloadCompressed({ holders: four({ ...holder, bytesPerSecond: ORIGIN_RATE }) }).peerBytes,
       0,
@@ -33,7 +33,7 @@ test("peers are compared with the origin's compressed speed", () => {
   const download = (holder: Holder) => downloadCompressed({ holders: four(holder), isMeasured: true });
   assert.equal(download({ bytesPerSecond: ORIGIN_RATE }).originBytes, 0);
   // Twice the origin's bytes on the wire, and yet slower.
-  const old = download({ bytesPerSecond: ORIGIN_RATE / 2, isOld: true, leavesMs: 1500 });
+  const old = download({ bytesPerSecond: ORIGIN_RATE / 2, lacksGzip: true, leavesMs: 1500 });
   assert.ok(old.streams === 1 && old.ms <= BUDGET_MS, `${old.ms}`);
 });
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { parseDialId } from "#sdk/base/ids.ts";
 import { toBytes } from "#sdk/engine/signals.ts";
 import { syncSha256 } from "#sdk/platform/sync-sha256.ts";
-import { CAN_CHAIN, CAN_SHARE_FILES } from "#sdk/protocol/capabilities.ts";
+import { CAN_SHARE_FILES } from "#sdk/protocol/capabilities.ts";
 import { contentProof, fileLocator, fileProof } from "#sdk/protocol/knowledge.ts";
 import { liveContent, simContent } from "#test/simulator/sim-content.ts";
 import { ALL, CHUNK, CONTENT, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
@@ -117,7 +117,7 @@ test("chain frames pass only to and from a peer that is admitted to the followed
   stage.add(earlier);
   stage.add(live);
   stage.input({ type: "chain-followed", content: live.content });
-  stage.meet(EVE, { content: PUBLIC, capabilities: CAN_CHAIN });
+  stage.meet(EVE, { content: PUBLIC });
   const frame = { type: "chain", handle: 0, request: 0, data: new Uint8Array(13) } as const;
   const passed = () => [
     sent(stage.input({ type: "send", peer: EVE, frame }), "chain").length,

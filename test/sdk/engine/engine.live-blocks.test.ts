@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
-import { CAN_EXPECT } from "#sdk/protocol/capabilities.ts";
 import { liveContent } from "#test/simulator/sim-content.ts";
 import { CHUNK, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
 
@@ -27,7 +26,7 @@ function viewer({
   stage.input({ type: "upload-allowed", allowed: uploads });
   live.publish(1);
   stage.add(live, [0]);
-  stage.meet(A, { content: live, have: [0], serves, capabilities: CAN_EXPECT });
+  stage.meet(A, { content: live, have: [0], serves });
   stage.want({ content, end: CHUNK, playing: true });
   stage.wait(playsAlong ? 4 * second : 13 * second);
   const fetched: { atMs: number; piece: number; reason: string }[] = [];

@@ -4,7 +4,6 @@ import { toHex } from "#sdk/base/bytes.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { MAX_BROADCAST_RESOURCES, MAX_PRIVATE_RESOURCES } from "#sdk/engine/transfer/transfer.ts";
-import { CAN_EXPECT_FILES } from "#sdk/protocol/capabilities.ts";
 import { encodeFrame } from "#sdk/protocol/frame.ts";
 import { MAX_LISTED_FILES } from "#sdk/protocol/limits.ts";
 import {
@@ -280,20 +279,6 @@ test("word of a segment passes through a peer, also to a viewer who learns of th
       [0, []],
     ],
   );
-});
-
-test("a peer without the capability gets no `expecting` about a file list", () => {
-  const [one, released] = [new Visitor(1), new Visitor(2)];
-  const title = one.opensTitle(SWARM);
-  released.opensTitle(SWARM);
-  connect(one, released);
-  const { frame: hello } = released.outbox[0] ?? assert.fail();
-  Object.assign(hello, { request: hello.request & ~CAN_EXPECT_FILES });
-  exchange([one, released], 4);
-  one.learns(title, SEGMENT);
-  one.requests(title, SEGMENT, true);
-  exchange([one, released], 4);
-  assert.deepEqual([sent(one.effects, "fetching").length > 0, sent(one.effects, "expecting")], [true, []]);
 });
 
 test("a live viewer waits for a seeder that has not learned of the segment yet, and for no other peer", () => {

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
 import type { Deadline, Effect } from "#sdk/engine/io.ts";
 import { PromiseRecord } from "#sdk/engine/peers/promise-record.ts";
-import { CAN_EXPECT } from "#sdk/protocol/capabilities.ts";
 import { liveContent } from "#test/simulator/sim-content.ts";
 import { segmentFacts } from "#test/support/engine/segment-facts.ts";
 import { ALL, CHUNK, of, peerNo, Stage, sent } from "#test/support/engine/stage.ts";
@@ -82,7 +81,7 @@ function liveViewer() {
   const stage = new Stage({ snubAfterMs: 60 * second, pingAfterMs: 600 * second });
   live.publish(1);
   stage.add(live, [0]);
-  for (const peer of [A, B]) stage.meet(peer, { content: live, capabilities: CAN_EXPECT });
+  for (const peer of [A, B]) stage.meet(peer, { content: live });
   stage.wait(2 * second);
   const publish = (pieces = 1) => {
     const resource = stage.publish(live, pieces);
@@ -188,7 +187,7 @@ test("after a fallback in a large audience, the next segment catches up early", 
   stage.input({ type: "tracker", tracker: { state: "up" } });
   stage.add(live);
   stage.input({ type: "candidates", content, candidates: [], members: 100, intervalMs: 120 * second });
-  stage.meet(A, { content: live, capabilities: CAN_EXPECT });
+  stage.meet(A, { content: live });
   stage.wait(2 * second);
   const origin = { bytesPerSecond: 1e9, firstByteMs: 0 };
   const deadline = segmentFacts({ live: true, dueInMs: 4000, durationMs: 2000, lengthBytes: CHUNK, origin });

@@ -34,7 +34,7 @@ test("a stream that is played while it loads is still split by blocks", () => {
   assert.ok(PAIRS.some(([one, other]) => viewer(one, other, 0).requests.some(({ whole }) => !whole)));
 });
 
-test("if a peer of release 0.5.0 fetches only the first block, the viewer fetches the rest in one request, long before its deadline", () => {
+test("if a peer fetches only the first block, the viewer fetches the rest in one request, long before its deadline", () => {
   for (const [one, other] of PAIRS) {
     const [self, peer] = viewer(one, other).requests.length === 0 ? [one, other] : [other, one];
     const { stage } = viewer(self, peer);

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import type { PeerId } from "#sdk/base/ids.ts";
 import { second } from "#sdk/base/time.ts";
 import type { Candidate, Effect } from "#sdk/engine/io.ts";
-import { CAN_EXPECT } from "#sdk/protocol/capabilities.ts";
 import { liveContent, simContent } from "#test/simulator/sim-content.ts";
 import { segmentFacts } from "#test/support/engine/segment-facts.ts";
 import { CHUNK, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
@@ -20,7 +19,7 @@ function viewer(...peers: PeerId[]) {
   stage.input({ type: "tracker", tracker: { state: "up" } });
   stage.add(VIDEO);
   lists(stage, []);
-  for (const peer of peers) stage.meet(peer, { content: VIDEO, capabilities: CAN_EXPECT });
+  for (const peer of peers) stage.meet(peer, { content: VIDEO });
   stage.wait(second);
   return stage;
 }
@@ -43,12 +42,11 @@ const told = (effects: Effect[]) =>
 const sources = (from: number, count: number) =>
   Array.from({ length: count }, (_, n) => ({ peer: peerNo(from + n), complete: false, plays: true }));
 
-test("the first viewer to need a segment fetches it, and tells the peers that know the frame", () => {
-  const stage = viewer(A);
-  stage.meet(B, { content: VIDEO });
+test("the first viewer to need a segment fetches it, and tells its peers", () => {
+  const stage = viewer(A, B);
   const effects = requests(stage, 2);
   assert.equal(of(effects, "fetch-origin").length, 1);
-  assert.deepEqual(told(effects), [A]);
+  assert.deepEqual(told(effects), [A, B]);
   assert.equal(sent(effects, "expecting")[0]?.piece, 2 * PIECES);
   assert.deepEqual(of([...expects(stage, A, 2), ...stage.wait(second)], "cancel-origin"), [], "its own word");
 });

@@ -111,7 +111,7 @@ test("a small folder that is named like a file, and a name with a byte order mar
   assert.deepEqual(pathsIn(await list(await importToIpfs(files))), ["%EF%BB%BFb.bin", "lib.js/a.js"]);
 });
 
-test("a file of dag-pb leaves has no `pieces`, by which a page of 0.2.0 would ban honest peers", async () => {
+test("a file of dag-pb leaves has no `pieces`", async () => {
   const text = formatManifest(await list(await importToIpfs(FILM, V0)));
   assert.equal(JSON.parse(text).resources[0].pieces, undefined);
   assert.throws(() => parseManifest(text.replace('"cidVersion":0', '"cidVersion":2')), /cidVersion must be/);

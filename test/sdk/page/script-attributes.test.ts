@@ -181,14 +181,9 @@ test("attributes of others are left alone", () => {
   }
 });
 
-test("another script's attribute that resembles one added since 0.1.0 causes a warning, and no error", () => {
-  for (const name of ["authHeader", "maxSlowdowns", "engineStarts", "mirror"]) {
-    const warnings: string[] = [];
-    const options = readScriptTag({ signal: "wss://a.example", [name]: "1" }, ({ code }) =>
-      warnings.push(code),
-    );
-    assert.deepEqual([options, warnings], [{ signal: "wss://a.example" }, ["bad-option"]], name);
-  }
+test("a mistyped attribute is refused, since it may be one that protects a video", () => {
+  for (const name of ["authHeader", "maxSlowdowns", "engineStarts", "mirror"])
+    assert.throws(() => readScriptTag({ signal: "wss://a.example", [name]: "1" }), { code: "bad-option" });
 });
 
 test("data-stream-id is a name, in which {path} stands for the playlist's path", () => {

@@ -37,7 +37,7 @@ test("a dial that had its relays, was refused, or had opened is not repeated", (
   }
 });
 
-test("the answering side may leave TURN out only if the offer promises a retry, which a released peer's does not", () => {
+test("the answering side may leave TURN out only if the offer promises a retry", () => {
   const { connections, opened } = stage();
   for (const signal of [OFFER, { ...OFFER, retries: true }]) {
     connections.disconnect(PEER);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { parseContentId, parseDialId, parsePeerId } from "#sdk/base/ids.ts";
+import { readNetworkFrame, writeNetworkFrame } from "#sdk/protocol/network-frame.ts";
 import { contentKeys, SEAL_BYTES } from "#sdk/serverless/content-keys.ts";
 import { trackerContract } from "#test/contracts/tracker.ts";
 import { MemoryNetwork } from "#test/support/client/memory-network.ts";
@@ -48,6 +49,17 @@ test("those who carry an introduction see neither the content's id nor the addre
   const seen = Buffer.concat(frames);
   for (const secret of ["192.0.2.1", content.slice(0, 16), Buffer.from(content.slice(0, 16), "hex")])
     assert.ok(!seen.includes(secret));
+});
+
+test("a super peer of another protocol version is reported", async (t) => {
+  const { world } = stage(t);
+  world.wires.tamper = (bytes) => {
+    const frame = readNetworkFrame(bytes);
+    return frame.type === "hello"
+      ? writeNetworkFrame({ ...frame, version: frame.version - 1 }).slice()
+      : bytes;
+  };
+  assert.equal((await world.join().log.until("refused")).code, "protocol-version");
 });
 
 test("a sealed signal opens only unchanged, for its content, addressee and dial", async () => {

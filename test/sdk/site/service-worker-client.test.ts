@@ -30,7 +30,7 @@ async function leadingPage(t: TestContext, originRequests?: Pick<OriginRequests,
   return { ...page, engine, stop, ...workerEnd(port) };
 }
 
-const TELLS = { tellsAvailability: true, waitsForPeers: false };
+const TELLS = { version: VERSION, waitsForPeers: false };
 
 test("the Service Worker is registered, and told to claim a page that was loaded before it", async (t) => {
   const { container, workerClient } = linkedPage(t, { controlled: false });
@@ -205,6 +205,13 @@ test("a leader tab's elements wait until the Service Worker reports that it is s
   assert.equal(await serving, true);
 });
 
+test("a page leaves a Service Worker of another release, and says to update", async (t) => {
+  const { container, post, complaints } = await leadingPage(t);
+  post({ type: "serving", version: "0.7.0" });
+  await waitFor(() => container.types.includes("leave"));
+  assert.match(complaints.join(), /rivulet-sw\.js is not from .* Update all scripts/);
+});
+
 test("the engine serves the Service Worker's requests, byte for byte", async (t) => {
   const { engine, client } = await leadingPage(t);
   const whole = await responseOf(client.fetch({ url: VIDEO, range: null }, PATIENT_MS));
@@ -233,16 +240,13 @@ test("the Service Worker's request is refused for a URL on which this page has f
   assert.equal(originRequests.has(VIDEO), false);
 });
 
-test("what the network brought is adopted and counted, and what the store had is used", async (t) => {
+test("what the network brought is adopted, and what the store had is used", async (t) => {
   const { engine, post } = await leadingPage(t);
   post({ type: "adopt", url: VIDEO, offset: 100, bytes: VIDEO_BYTES.slice(100, 300) });
   post({ type: "used", url: VIDEO, start: 5, end: 9, from: "store" });
-  await waitFor(() => engine.usedParts.length === 2);
+  await waitFor(() => engine.usedParts.length === 1);
   assert.deepEqual(engine.adopted, [[VIDEO, 100, VIDEO_BYTES.slice(100, 300)]]);
-  assert.deepEqual(engine.usedParts, [
-    [VIDEO, 100, 300, "origin"],
-    [VIDEO, 5, 9, "store"],
-  ]);
+  assert.deepEqual(engine.usedParts, [[VIDEO, 5, 9, "store"]]);
 });
 
 test("a page that stops leading says so, and serves nothing more", async (t) => {

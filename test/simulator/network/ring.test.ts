@@ -6,7 +6,7 @@ import { toBytes } from "#sdk/engine/signals.ts";
 import { around, positionOf } from "#sdk/overlay/node-ids.ts";
 import type { NodeId } from "#sdk/overlay/ports.ts";
 import { MAX_RECORDS, Records } from "#sdk/overlay/records.ts";
-import { CAN_LOOKUP } from "#sdk/protocol/capabilities.ts";
+import { PROTOCOL_VERSION } from "#sdk/protocol/limits.ts";
 import type { Holder, NetworkFrame } from "#sdk/protocol/network-frame.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
 import { SimNetwork, type SimPeer } from "./world.ts";
@@ -226,16 +226,14 @@ test("a node that omits itself from a frame's path is disconnected", () => {
   assert.deepEqual(heard.at(-1), { type: "bye", handle: 0, request: 0, reason: "violation" });
 });
 
-test("a peer gets only the frames that its hello announces, and unknown bits do no harm", () => {
-  for (const [request, expected] of [
-    [0, ["hello", "bye"]],
-    [CAN_LOOKUP + 2 ** 31, ["hello", "neighbours"]],
+test("a peer of another protocol version gets `bye`, and unknown bits do no harm", () => {
+  for (const [change, expected] of [
+    [{ version: PROTOCOL_VERSION - 1 }, ["hello", "bye"]],
+    [{ request: 2 ** 31 }, ["hello", "neighbours"]],
   ] as const) {
     const { world, superPeer, heard } = pair();
-    superPeer.intercept = (frame) => void (frame.type === "hello" && Object.assign(frame, { request }));
+    superPeer.intercept = (frame) => void (frame.type === "hello" && Object.assign(frame, change));
     world.run(second);
-    superPeer.search("alps");
-    world.run(second / 2);
     assert.deepEqual(
       heard.map(({ type }) => type),
       expected,

@@ -18,10 +18,10 @@ export class SimMember extends Device {
   /** While it sleeps: the timers that have become due. */
   #overdue: (() => void)[] | undefined;
 
-  constructor(world: SimRoom, options: Partial<RoomOptions>, open: typeof openRoom) {
+  constructor(world: SimRoom, options: Partial<RoomOptions>) {
     const { queue, random, randomBytes } = world;
     super(10 + random.below(91));
-    this.room = open({ name: "simulated" }, { signal: "ws://signal.example", ...options }, () => ({
+    this.room = openRoom({ name: "simulated" }, { signal: "ws://signal.example", ...options }, () => ({
       now: () => queue.now,
       random,
       randomBytes,
@@ -88,9 +88,8 @@ export class SimRoom extends RoomNetwork {
     this.hasRealKeys = hasRealKeys;
   }
 
-  /** `open` may be that of a release. */
-  join(options: Partial<RoomOptions> = {}, open = openRoom): SimMember {
-    const member = new SimMember(this, options, open);
+  join(options: Partial<RoomOptions> = {}): SimMember {
+    const member = new SimMember(this, options);
     this.members.push(member);
     return member;
   }

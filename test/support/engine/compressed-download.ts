@@ -28,8 +28,8 @@ export interface Holder {
   readonly joinsMs?: number;
   readonly leavesMs?: number;
   readonly stallsMs?: number;
-  /** Of a release without gzip chunks. */
-  readonly isOld?: boolean;
+  /** Its browser has no `CompressionStream`. */
+  readonly lacksGzip?: boolean;
 }
 
 export interface Download {
@@ -92,16 +92,16 @@ export function downloadCompressed({
     for (let effect = stage.effects.shift(); effect; effect = stage.effects.shift()) perform(effect);
   };
   const runPeer = (peer: (typeof peers)[number]) => {
-    const { id, has = () => true, joinsMs = 0, leavesMs = Infinity, stallsMs = Infinity, isOld } = peer;
+    const { id, has = () => true, joinsMs = 0, leavesMs = Infinity, stallsMs = Infinity, lacksGzip } = peer;
     const isNow = (ms: number) => ms <= elapsedMs && elapsedMs < ms + STEP_MS;
     if (isNow(joinsMs) && joinsMs < leavesMs)
-      stage.meet(id, { content: FILE, have: all.filter(has), capabilities: isOld ? 0 : CAN_GZIP });
+      stage.meet(id, { content: FILE, have: all.filter(has), capabilities: lacksGzip ? 0 : CAN_GZIP });
     if (isNow(leavesMs)) stage.input({ type: "disconnected", peer: id });
     if (elapsedMs >= Math.min(leavesMs, stallsMs)) return;
     peer.credit = peer.queue.length > 0 ? peer.credit + (peer.bytesPerSecond * STEP_MS) / second : 0;
     for (let [next] = peer.queue; next; [next] = peer.queue) {
       const { request, piece, offset, length } = next;
-      const wireBytes = Math.ceil(isOld ? length : length * RATIO);
+      const wireBytes = Math.ceil(lacksGzip ? length : length * RATIO);
       if (peer.credit < wireBytes) break;
       peer.credit -= wireBytes;
       peer.queue.shift();
@@ -114,7 +114,7 @@ export function downloadCompressed({
         offset,
         data: { byteLength: length },
       } as const;
-      stage.input({ type: "frame", peer: id, frame, ...(!isOld && { wireBytes }) });
+      stage.input({ type: "frame", peer: id, frame, ...(!lacksGzip && { wireBytes }) });
     }
   };
   const measure = () =>

@@ -47,9 +47,9 @@ export class Visitor extends Stage {
   readonly outbox: { readonly peer: PeerId; readonly frame: Frame }[] = [];
   readonly #deployments = new Map<ContentId, Deployment>();
 
-  constructor(number: number, options: Partial<EngineOptions> = {}, isReleased = false) {
+  constructor(number: number, options: Partial<EngineOptions> = {}, lacksFileLists = false) {
     const fast = { uplinkFreeBytesPerSecond: 0, uploadBurstBytes: 1e9 };
-    super({ ...fast, ...options }, peerNo(number), isReleased ? undefined : sha256);
+    super({ ...fast, ...options }, peerNo(number), lacksFileLists ? undefined : sha256);
     this.id = peerNo(number);
   }
 

@@ -5,6 +5,7 @@ import { seededRandom } from "#sdk/base/random.ts";
 import { second } from "#sdk/base/time.ts";
 import type { ConnectionEvents, Transport } from "#sdk/engine/ports.ts";
 import { decodeFrame, encodeFrame, type Frame } from "#sdk/protocol/frame.ts";
+import { PROTOCOL_VERSION } from "#sdk/protocol/limits.ts";
 import {
   isShareMessage,
   readShareMessage,
@@ -117,8 +118,7 @@ export class StripeStage {
   #lastRequest = 0;
   #linkFreeAt = 0;
 
-  /** @param released this side announces no capability */
-  constructor(context: TestContext, path: Path, released?: "sender" | "receiver") {
+  constructor(context: TestContext, path: Path) {
     context.mock.timers.enable({ apis: ["setTimeout", "Date"] });
     this.#context = context;
     this.path = path;
@@ -127,8 +127,7 @@ export class StripeStage {
     this.sender = this.addSender();
     this.receiver.first.other = this.sender.first;
     this.sender.first.other = this.receiver.first;
-    for (const name of ["receiver", "sender"] as const)
-      (name === released ? this[name].first : this[name].connection).send(hello(0));
+    for (const name of ["receiver", "sender"] as const) this[name].connection.send(hello());
   }
 
   get openStripes(): StageEnd[] {
@@ -222,8 +221,8 @@ export interface Side {
   readonly log: string[];
 }
 
-export function hello(capabilities: number): Uint8Array {
-  return encodeFrame({ type: "hello", handle: 0, request: capabilities, version: 2, peer: PEER });
+export function hello(): Uint8Array {
+  return encodeFrame({ type: "hello", handle: 0, request: 0, version: PROTOCOL_VERSION, peer: PEER });
 }
 
 export function requestFrame(request: number): Uint8Array {

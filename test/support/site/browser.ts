@@ -5,6 +5,7 @@ import { NO_STATS } from "#sdk/client/stats/statistics.ts";
 import { SharedRivulet } from "#sdk/page/shared-rivulet.ts";
 import { JoinedPage } from "#sdk/page/tabs/joined-page.ts";
 import { LeaderTab } from "#sdk/page/tabs/leader-tab.ts";
+import { tabsName } from "#sdk/page/tabs/site-tabs.ts";
 import type { RoleEnvironment } from "#sdk/page/tabs/tab-role.ts";
 import { bytesOf } from "../client/sample.ts";
 import { useVirtualTime } from "../client/virtual-time.ts";
@@ -47,7 +48,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
     plain: [],
     lateTimers: [],
     locks: new FakeLocks(),
-    room: `rivulet 2 ${new URL(manifest, PAGE).href}`,
+    room: tabsName({ manifest: new URL(manifest, PAGE).href }),
     onLead: [],
     next: { files: new Map([[VIDEO, VIDEO_BYTES]]), version: 1, starts: true },
     open(overrides = {}, options = {}) {

@@ -20,6 +20,7 @@ type Engine = Pick<
   | "sharing"
   | "setUpload"
   | "stopSeeding"
+  | "seedTrack"
   | "sizeOf"
   | "needManifest"
   | "addManifest"
@@ -119,6 +120,8 @@ export class FakeEngine implements Engine {
   setUpload(uploads: boolean): void {
     this.sharing = { ...this.sharing, uploads };
   }
+
+  async seedTrack(): Promise<void> {}
 
   stopSeeding(playlist: string): void {
     this.stopped.push(playlist);

@@ -112,7 +112,7 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
         if (data.type === "ask" || data.type === "more" || data.type === "cancel") server.receive(data);
       };
       pages.open.set(client, []);
-      leaders.lead(manifest, client, port2, { company, tellsAvailability: true, waitsForPeers });
+      leaders.lead(manifest, client, port2, { company, waitsForPeers });
       return page;
     },
   };

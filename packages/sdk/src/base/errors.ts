@@ -42,9 +42,9 @@ export type ErrorCode =
   | "frame-malformed"
   /** A frame exceeds `MAX_FRAME_BYTES`. Send smaller chunks. */
   | "frame-too-large"
-  /** A frame's type is unknown. Send new frames only to peers that advertise them. */
+  /** A frame's type is unknown. Raise the protocol version for a new frame. */
   | "frame-unknown-type"
-  /** A peer speaks another protocol version. Upgrade the older side. */
+  /** A peer speaks another protocol version. Update the older side. */
   | "protocol-version"
   /** A valid message arrived out of turn or broke a rule. Correct what the message names. */
   | "protocol-violation"
@@ -56,7 +56,7 @@ export type ErrorCode =
   | "message-unknown-type"
   /** The server rejected the client, or its URL is unusable. Look up `cause.code`; use `wss:` on HTTPS pages. */
   | "signaling-refused"
-  /** `authHeaders` is set, but the server checks no tokens or is 0.2.0 or older. Update it, and require tokens. */
+  /** `authHeaders` is set, but the server checks no tokens. Require tokens there. */
   | "guard-unavailable"
   // environment
   /** A peer, super peer or server is unreachable; a port cannot be bound. Add TURN; check the address, port and firewall. */
@@ -160,8 +160,7 @@ export function asRivuletError(cause: unknown, code: ErrorCode, message: string)
 }
 
 /**
- * A `RivuletError` on its way to a worker or another tab: structured cloning would drop its class and its code. Scripts of
- * other releases read these fields.
+ * A `RivuletError` on its way to a worker or another tab: structured cloning would drop its class and its code.
  */
 export interface PlainError {
   readonly code: ErrorCode;

@@ -5,6 +5,7 @@ import { counted } from "../base/names.ts";
 import { second } from "../base/time.ts";
 import { badOption } from "../platform/option-rules.ts";
 import type { Token } from "../platform/tracker/connection.ts";
+import { isVersionRefusal } from "../platform/tracker/connection.ts";
 import { readShareCode, resemblesCode } from "../share/code/code-text.ts";
 import { readShareLink } from "../share/format/link.ts";
 import { FileSink } from "../share/terminal/file-sink.ts";
@@ -211,6 +212,8 @@ export function reportReceiving(
         else output.report(problemEvent(error), otherPassword(isAlone));
         return;
       }
+      // Waiting would not help.
+      if (isAlone && share.progress.state !== "seeding" && isVersionRefusal(error)) return reject(error);
       // The error that ends the share is reported when `done` rejects.
       if (share.progress.state !== "failed") output.report(problemEvent(error), error.message);
     });

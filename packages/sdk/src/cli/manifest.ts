@@ -25,7 +25,7 @@ const ARGUMENTS = {
     without / matches a name in any folder; repeatable`,
   "include GLOB...": "override a default exclusion; repeatable",
   split: `write an index to FILE and its parts to rivulet-parts/ beside it, so that a page loads only
-    the parts that it needs; for thousands of files. Older scripts cannot read it`,
+    the parts that it needs; for thousands of files`,
   "no-cache": "hash every file, and neither read nor write the cache in ~/.cache/rivulet",
   "watch-uploads": `update the manifest whenever files are added, changed or deleted, until SIGINT or SIGTERM;
     skips files that are still being written; --out is DIR/rivulet.json by default`,

@@ -45,7 +45,7 @@ export interface Environment {
   readonly identity?: Identity | undefined;
   readonly cohort?: CohortAssignment | undefined;
   readonly account?: Account | undefined;
-  /** Undefined: nothing is remembered between pages. `rivulet-network.js` of any release reads it by this name. */
+  /** Undefined: nothing is remembered between pages. */
   readonly unreached?: Unreachable | undefined;
   readonly bandwidthHistory?: BandwidthHistory | undefined;
   readonly prefetchSite?: PrefetchSite | undefined;

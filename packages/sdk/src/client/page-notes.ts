@@ -5,7 +5,7 @@ import type { Bypass } from "../protocol/advice/file-advice.ts";
 import { playlistOrFolder } from "./segments/canonical-names.ts";
 import type { RivuletRequestInit } from "./segments/playback.ts";
 
-/** What a page's scripts tell each other about why it may save nothing. They may be of different releases, so names stay. */
+/** What a page's scripts tell each other about why it may save nothing. */
 export interface PageNotes {
   /** The latest one that a player has requested through Rivulet. */
   segment?: { readonly url: string; readonly playback: RivuletRequestInit["playback"] };

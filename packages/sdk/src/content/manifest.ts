@@ -28,8 +28,7 @@ const MANIFEST_VERSION = 1;
  *       { "path": "a/video.mp4", "size": 150000, "pieceLength": 65536, "type"?: "video/mp4", "first"?: 1200,
  *         "root": <base64url>, "pieces": <base64url> }, … ] }
  *
- * A file of dag-pb leaves has `"cidVersion": 0 or 1, "leaves": <base64url>` instead of "pieces". Pages of 0.2.0 refuse
- * that; with "pieces" they would ban every honest peer.
+ * A file of dag-pb leaves has `"cidVersion": 0 or 1, "leaves": <base64url>` instead of "pieces".
  */
 export interface Manifest {
   /** The URL that paths are relative to; when absent, the manifest's own URL. */

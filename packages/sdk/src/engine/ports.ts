@@ -67,7 +67,6 @@ export interface Tracker {
   close(): void;
 }
 
-/** These names must not change: a `rivulet-network.js` of another release may call them. */
 export interface TrackerEvents {
   /** The socket is open; `onUp` follows unless the tracker stays silent. Optional for an adapter. */
   onReached(): void;

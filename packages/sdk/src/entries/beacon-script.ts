@@ -2,11 +2,12 @@
 
 import { type Beacon, type BeaconSource, startBeacon } from "../page/beacon.ts";
 import type { SiteOptions } from "../page/script-attributes.ts";
+import { hasOtherLoader, type Versioned } from "../platform/other-release.ts";
 
 export { VERSION as version } from "../base/version.ts";
 
 /** See `VisitState`. */
-interface BeaconVisit {
+interface BeaconVisit extends Versioned {
   readonly siteOptions: SiteOptions;
   readonly base: string;
   readonly wokenAt: number;
@@ -14,6 +15,7 @@ interface BeaconVisit {
 }
 
 export function sendBeacons(visit: BeaconVisit, source: BeaconSource): void {
+  if (hasOtherLoader(visit)) return;
   const url = new URL(visit.siteOptions.beacon ?? "", visit.base).href;
   visit.beacon = startBeacon(source, { url, isWaiting: () => !visit.wokenAt });
 }

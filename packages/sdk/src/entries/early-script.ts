@@ -1,6 +1,7 @@
 import { attempt } from "../base/attempt.ts";
 import type { RivuletGlobal } from "../page/global.ts";
 import { guarded } from "../platform/guard.ts";
+import { isOtherRelease } from "../platform/other-release.ts";
 import { deferred, within } from "../platform/timers.ts";
 import { webRtcSupported } from "../platform/webrtc/support.ts";
 import { watchFetches } from "../site/early/fetches.ts";
@@ -29,12 +30,12 @@ function start(dataset: DOMStringMap): void {
   const started = deferred();
   const patienceMs = Number(dataset.patienceMs);
   const patience = patienceMs > 0 ? within(patienceMs, started.promise) : undefined;
-  // If `rivulet.js` is missing or has failed, nothing is worth waiting for.
-  if (patience)
-    addEventListener("load", () => {
-      const { Rivulet } = window as { readonly Rivulet?: RivuletGlobal };
-      void Promise.resolve(Rivulet?.controlled).then(started.resolve);
-    });
+  addEventListener("load", () => {
+    const { Rivulet } = window as { readonly Rivulet?: RivuletGlobal };
+    // If `rivulet.js` is missing, of another release or has failed, nothing is worth waiting for.
+    if (!Rivulet?.version || isOtherRelease("rivulet.js", Rivulet.version)) started.resolve();
+    else if (patience) void Rivulet.controlled.then(started.resolve);
+  });
 
   const downloads = new KeptDownloads();
   watchFetches({ files, patience, onDownload: (download) => downloads.add(download) });

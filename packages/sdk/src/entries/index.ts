@@ -111,7 +111,7 @@ export class Rivulet extends Client {
 
 function watchSymptoms(rivulet: Client, options: GivenOptions): SymptomWatch {
   const stopped = new AbortController();
-  const page = { options, hasPlayer: false };
+  const page = { version: Client.version, options, hasPlayer: false };
   const symptoms = new Symptoms(rivulet, page, { load: async () => advice, signal: stopped.signal });
   return {
     onPlayer() {

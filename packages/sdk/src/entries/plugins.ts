@@ -1,4 +1,4 @@
-// The plugins of every core. A cached core of 0.4.0 recognizes by these names which of them it has already.
+// The plugins of every core.
 
 export { admission } from "../client/admission/plugin.ts";
 export { cpu } from "../client/cpu/plugin.ts";

@@ -37,7 +37,7 @@ export interface ListingSource {
 
 /**
  * The manifest of an address: the files that peers can exchange. It depends on nothing else, because its hash names the
- * swarm: even a new media type would part the pages of two releases. A file by itself has its CID as its path, which is the
+ * swarm: even a new media type would split it. A file by itself has its CID as its path, which is the
  * name that `ipfs get` gives it.
  * @throws RivuletError `bad-option`, `manifest-malformed`, `manifest-too-large`, and what the source throws.
  */

@@ -22,6 +22,8 @@ export interface NodeParts {
   readonly findFiles: FindFiles;
   /** A member has connected, so lookups may find more. `isSuperPeer`: it may know another partition of the overlay. */
   readonly onConnected: (isSuperPeer: boolean) => void;
+  /** A super peer speaks another protocol version. */
+  readonly onOtherVersion?: () => void;
   /** A signal for the engine; an empty one when its dial was refused or reached nobody. */
   readonly onCarried: (frame: Routed<"carry">) => void;
 }
@@ -56,6 +58,7 @@ export class OverlayNode {
       onEnd: (nodeId, reason) => {
         ring.ended(nodeId);
         bootstrap.ended(nodeId, reason);
+        if (reason === "version" && bootstrap.has(nodeId)) parts.onOtherVersion?.();
       },
     });
     const router = new Router(io, connections, (frame) => this.#onEnd(frame));

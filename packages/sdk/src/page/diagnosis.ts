@@ -15,6 +15,7 @@ import type { SegmentQuery } from "../content/segment-query.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { type Identity, webCryptoSha256 } from "../platform/crypto.ts";
 import { marked } from "../platform/origin/mark.ts";
+import { hasOtherLoader, type Versioned } from "../platform/other-release.ts";
 import { cannotConnect, refusal } from "../platform/tracker/connection.ts";
 import { checkWebRtc } from "../platform/webrtc/support.ts";
 import { nativePlayback } from "../protocol/advice/player-advice.ts";
@@ -27,7 +28,7 @@ export { VERSION as version } from "../base/version.ts";
 export { reportOriginOnly } from "./origin-only.ts";
 
 /** See `Visit`. */
-interface BlockedVisit {
+interface BlockedVisit extends Versioned {
   readonly options: GivenOptions;
   readonly isWanted: boolean;
   readonly page: { readonly signal: AbortSignal; readonly emitter: Emitter<RivuletEvents> };
@@ -55,6 +56,7 @@ export function checkPage(options: GivenOptions, pageUrl: string): void {
 
 /** Reports an obstacle as the engine would: on the console, and as a `problem`. */
 export async function explain(obstacle: Obstacle, visit: BlockedVisit): Promise<void> {
+  if (hasOtherLoader(visit)) return;
   const error = await errorOf(obstacle, visit);
   // An engine finds all others again.
   const isLeftToEngine = visit.isWanted && obstacle.is !== "native-playback";

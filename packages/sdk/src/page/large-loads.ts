@@ -1,8 +1,7 @@
 import { pageShared } from "../platform/page-shared.ts";
 
 /*
- * How `rivulet-early.js` tells `rivulet.js` of large files. Either may run first, and they may be of different releases: the
- * shared names and formats must stay.
+ * How `rivulet-early.js` tells `rivulet.js` of large files. Either may run first.
  */
 
 type Listener = (url: string, needsEngine: boolean) => void;

@@ -2,6 +2,7 @@
 
 import { Emitter } from "../base/emitter.ts";
 import type { RivuletError } from "../base/errors.ts";
+import { VERSION } from "../base/version.ts";
 import { BEGIN_MS, LAZY_START_MS } from "../client/deadlines.ts";
 import { checkOptions } from "../client/option-checks.ts";
 import type { QualityReader } from "../client/quality/page-quality.ts";
@@ -33,7 +34,7 @@ interface Failure {
 export async function reportOriginOnly(visit: FailedVisit, failure: Failure): Promise<void> {
   const { options, scripts } = visit;
   const { error, signal } = failure;
-  if (!isBrowserPage() || !options.signal) return;
+  if (visit.version !== VERSION || !isBrowserPage() || !options.signal) return;
   checkOptions(options, visit.base);
   if (!visit.lastSegment) await within(BEGIN_MS, new Promise<void>((resolve) => (visit.onHeld = resolve)));
   await within(LAZY_START_MS, firstFrames(document.querySelectorAll("video")));
@@ -91,6 +92,7 @@ function isBrowserPage(): boolean {
 function withoutEvents(visit: FailedVisit): WaitingVisit {
   const { account, media, options, quality, requests, siteOptions, stats } = visit;
   return {
+    version: visit.version,
     account,
     media,
     options,

@@ -21,6 +21,7 @@ import { withoutPlayerParameters } from "../content/stream-urls.ts";
 import { throwIfAborted } from "../platform/abort.ts";
 import { sha256 } from "../platform/crypto.ts";
 import { marked } from "../platform/origin/mark.ts";
+import { hasOtherLoader, type Versioned } from "../platform/other-release.ts";
 import { SEGMENT } from "../platform/store/indexeddb-records.ts";
 import { readPieces } from "../platform/store/listed-files.ts";
 import { openSegmentIndex } from "../platform/store/segment-index.ts";
@@ -35,7 +36,7 @@ const READ_MS = 1000;
 const MAX_TITLES = 8;
 
 /** See `Visit`. */
-interface StoredVisit {
+interface StoredVisit extends Versioned {
   readonly options: GivenOptions;
   readonly page: { readonly signal: AbortSignal };
   readonly account: Account;
@@ -50,7 +51,7 @@ interface StoredVisit {
 
 /** Serves segments from the store, once one that the player has loaded itself shows that their title is unchanged. */
 export function serveStored(visit: StoredVisit): void {
-  if (!mayStore(visit.options)) return;
+  if (hasOtherLoader(visit) || !mayStore(visit.options)) return;
   const reader = new StoredReader(visit);
   visit.stored = async (url, init) => {
     const response = await reader.fetch(url, init).catch(() => undefined);

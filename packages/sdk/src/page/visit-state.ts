@@ -1,3 +1,4 @@
+import { VERSION } from "../base/version.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { EarlyMedia } from "../client/quality/early-media.ts";
 import type { QualityReader } from "../client/quality/page-quality.ts";
@@ -14,10 +15,11 @@ import type { WaitingPage } from "./presence/waiting-page.ts";
 import type { SiteOptions } from "./script-attributes.ts";
 
 /**
- * What the first script has begun for one instance, and the scripts that it loads continue. After a deployment those may be of
- * a later release, so these members keep their names. `declare` keeps a field without an initial value out of the script.
+ * What the first script has begun for one instance, and the scripts that it loads continue. `declare` keeps a field without an
+ * initial value out of the script.
  */
 export class VisitState {
+  readonly version: string = VERSION;
   declare readonly scripts: Loader;
   /** With an absolute `manifest`: the page may have another address when that is loaded. */
   declare readonly options: GivenOptions;

@@ -61,7 +61,7 @@ export function reasonsPart({ words, bytes, percent }: PanelContext): Part {
   };
 }
 
-/** Undefined where there is nothing to explain, or an engine of an earlier release gives no reasons. */
+/** Undefined where there is nothing to explain. */
 function explain({ state, stats, sharing, found }: Snapshot): Explanation | undefined {
   const [first] = rankCauses({ found, originBytes: stats.originReasons });
   if (found.length > 0) return first;

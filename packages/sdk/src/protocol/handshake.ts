@@ -1,5 +1,6 @@
 import { concatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
+import { PROTOCOL_VERSION } from "./limits.ts";
 
 /*
  * How a connection of a share or a room begins.
@@ -15,7 +16,6 @@ export type HandshakeMessage =
 
 export type RefusalReason = "version" | "unknown" | "intercepted";
 
-export const HANDSHAKE_VERSION = 1;
 export const NONCE_BYTES = 32;
 /** An uncompressed point of P-256. */
 export const PUBLIC_KEY_BYTES = 65;
@@ -50,12 +50,12 @@ export function writeHandshakeMessage(message: HandshakeMessage): Uint8Array {
 export function readHandshakeMessage(bytes: Uint8Array): HandshakeMessage | undefined {
   switch (bytes[0]) {
     case GREETING:
-      // Later versions may have another layout behind the version.
-      if (bytes[1] !== undefined && bytes[1] !== HANDSHAKE_VERSION)
+      // Another version may have another layout behind the version.
+      if (bytes[1] !== undefined && bytes[1] !== PROTOCOL_VERSION)
         return { type: "greeting", version: bytes[1], nonce: bytes.subarray(0, 0) };
       return {
         type: "greeting",
-        version: HANDSHAKE_VERSION,
+        version: PROTOCOL_VERSION,
         nonce: bodyOf(bytes, 1 + NONCE_BYTES).subarray(1),
       };
     case PROOF: {

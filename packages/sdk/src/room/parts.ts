@@ -22,7 +22,7 @@ export interface Delivery {
   readonly onProgress?: ((progress: MessageProgress) => void) | undefined;
 }
 
-/** The part with a message's header. It continues no message, so 0.2.0 discards it and delivers the bytes alone. */
+/** The part with a message's header. */
 const HEADER = { isJson: 2, total: 0, offset: 1 } as const;
 /** With all the frames around it, a part fits into one message of a channel. */
 const PART_BYTES = 63 * KIB;

@@ -47,8 +47,7 @@ interface PageNetworkParts {
     readonly iceServers?: ((own: readonly RTCIceServer[]) => () => RTCIceServer[]) | undefined;
   };
   readonly conditions: { readonly relayOnly: boolean };
-  /** Undefined under an engine script of an earlier release. */
-  readonly policy?: Policy | undefined;
+  readonly policy: Policy;
   readonly peer: PeerId;
   readonly problem: (error: RivuletError) => void;
 }

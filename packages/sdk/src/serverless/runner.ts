@@ -1,6 +1,6 @@
 import { attempt } from "../base/attempt.ts";
 import { MIB } from "../base/bytes.ts";
-import type { RivuletError } from "../base/errors.ts";
+import { RivuletError } from "../base/errors.ts";
 import type { Random } from "../base/random.ts";
 import type { Connection, ConnectionEvents } from "../engine/ports.ts";
 import { nodeIdOf } from "../overlay/address.ts";
@@ -34,12 +34,17 @@ export class OverlayRunner {
   readonly #addresses: Set<SuperPeerAddress>;
   readonly #timer: ReturnType<typeof setInterval>;
   #isClosed = false;
+  #hasMetOtherVersion = false;
 
   constructor(parts: RunnerParts) {
     const { endpoint, addresses } = parts;
     this.#parts = parts;
     this.#addresses = new Set(addresses);
-    this.node = new OverlayNode(this.#io(), { ...parts, superPeers: addresses.map(nodeIdOf) });
+    this.node = new OverlayNode(this.#io(), {
+      ...parts,
+      superPeers: addresses.map(nodeIdOf),
+      onOtherVersion: () => this.#reportOtherVersion(),
+    });
     if ("accept" in endpoint) endpoint.accept({ ...this.#events, onOpen: (one) => this.#accept(one) });
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
     this.node.tick();
@@ -50,6 +55,14 @@ export class OverlayRunner {
     clearInterval(this.#timer);
     this.node.leave();
     for (const nodeId of [...this.#connections.keys()]) this.#replace(nodeId);
+  }
+
+  #reportOtherVersion(): void {
+    if (this.#hasMetOtherVersion) return;
+    this.#hasMetOtherVersion = true;
+    const message =
+      "A super peer speaks another protocol version. Update it and the scripts to the same release of Rivulet.";
+    this.#parts.onUnreachable(new RivuletError("protocol-version", message));
   }
 
   #tick(): void {

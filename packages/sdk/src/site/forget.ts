@@ -7,7 +7,7 @@ import { SEGMENT_INDEX } from "../platform/store/indexeddb-records.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { callServiceWorker } from "./service-worker-call.ts";
 
-/** Service Workers of earlier releases do not reply to `forget`. */
+/** A Service Worker that is busy or has died does not reply. */
 const FORGET_TIMEOUT_MS = second / 5;
 
 /**

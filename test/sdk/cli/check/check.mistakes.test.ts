@@ -97,8 +97,7 @@ async function closedAltPort(site: CheckedSite) {
 const COMMON: readonly Mistake[] = [
   ["no tag", "failed tag", /rivulet prepare.*--signal/, (site) => site.put("/index.html", "<!doctype html><p>")],
   ["no engine script", "failed scripts", /rivulet-engine\.js returned HTTP 404/, remove("/rivulet-engine.js")],
-  ["no script for viewers", "warning scripts", /rivulet-viewer\.js does not load/, remove("/rivulet-viewer.js")],
-  ["a release up to 0.4.0 without its own scripts", "warning scripts", /rivulet-core-video\.js does not load/, (site) => site.put("/rivulet.js", `${Buffer.from(site.origin.files.get("/rivulet.js") ?? [])}"core-video"`)],
+  ["no script for viewers", "failed scripts", /rivulet-viewer\.js does not load/, remove("/rivulet-viewer.js")],
   ["no manifest", "failed manifest", /HTTP 404/, remove("/rivulet.json")],
   ["a file of the same size with other bytes", "failed staleness", /Other bytes.*photo\.jpg/, (site) => site.put("/photo.jpg", noise("other", 70_000))],
   ["no range support", "failed ranges", /HTTP 200.*big\.bin/, nothing, { origin: { ranges: false } }],

@@ -1,3 +1,4 @@
+import { QUALITY } from "#sdk/client/quality/waiting-players.ts";
 import "../../../support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -116,7 +117,7 @@ test("the leader learns of the strain in a follower tab", async (t) => {
   });
   t.after(() => follower.close().then(() => channel.close()));
   const posted = t.mock.method(BroadcastChannel.prototype, "postMessage");
-  const leaderPage = { [Symbol.for("rivulet.quality")]: { watchers: new Set() } };
+  const leaderPage = { [QUALITY]: { watchers: new Set() } };
   const followerPage = document;
   Object.defineProperty(globalThis, "document", { value: leaderPage });
   const heard = new Promise((resolve) => t.after(watchStrain(resolve)));

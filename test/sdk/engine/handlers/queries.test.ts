@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Resource } from "#sdk/content/manifest.ts";
 import type { TrackQuery } from "#sdk/engine/io.ts";
-import { CAN_QUERY } from "#sdk/protocol/capabilities.ts";
 import { fileLocator } from "#sdk/protocol/knowledge.ts";
 import { contentNo } from "#test/simulator/sim-content.ts";
 import { connect, exchange, file, type Title, Visitor } from "#test/support/engine/deployments.ts";
@@ -29,14 +28,11 @@ function holds(
   }
 }
 
-/** A viewer that has loaded segment 0, and a peer. `isReleased`: that announces no queries. */
-function pair(isReleased = false) {
+/** A viewer that has loaded segment 0, and a peer. */
+function pair() {
   const [viewer, peer] = [new Visitor(1), new Visitor(2)];
   const [own, title] = [viewer.opensTitle(FILM), peer.opensTitle(FILM)];
   connect(viewer, peer, FILM);
-  if (isReleased)
-    for (const { frame } of [...peer.outbox, ...viewer.outbox])
-      Object.assign(frame, { request: frame.request & ~CAN_QUERY });
   exchange([viewer, peer], 4);
   const found = (more: Partial<TrackQuery> = {}) => {
     const query = { track: "video", loaded: loaded(0), names: [1, 2, 3, 4], loading: [], ...more };
@@ -74,16 +70,13 @@ test("another encoding under the same names differs, and a peer of unknown encod
   );
 });
 
-for (const [who, isReleased, shift] of [
-  ["of an earlier release", true, 0],
-  ["with other URLs", false, 100],
-] as const)
-  test(`a peer ${who} is expected to have the two segments after one that it has`, () => {
-    const { peer, title, found } = pair(isReleased);
-    holds(peer, title, [0, 1, 2], { shift });
-    assert.deepEqual(found(), ["held", "held", "none", "none"]);
-    assert.deepEqual(found({ loaded: loaded(3), names: [4, 5] }), ["none", "none"]);
-  });
+test("a peer with other URLs is expected to have the two segments after one that it has", () => {
+  const shift = 100;
+  const { peer, title, found } = pair();
+  holds(peer, title, [0, 1, 2], { shift });
+  assert.deepEqual(found(), ["held", "held", "none", "none"]);
+  assert.deepEqual(found({ loaded: loaded(3), names: [4, 5] }), ["none", "none"]);
+});
 
 test("a peer that may not upload has nothing, and one of another title is neither asked nor told", () => {
   const { peer, viewer, own, title, found } = pair();

@@ -154,16 +154,16 @@ test("peers with the same manifest that met in a file swarm open it, and list no
   assert.deepEqual([sent(holder.effects, "open").length, sent(holder.effects, "files")], [1, []]);
 });
 
-test("a released peer gets its manifest's files, and neither a new frame nor the id of another manifest", () => {
+test("a peer without file lists gets its manifest's files, and neither a list nor the id of another manifest", () => {
   for (const swarm of [BEFORE.content, SOME_FILE_SWARM]) {
-    const [holder, released] = [new Visitor(1), new Visitor(2, {}, true)];
+    const [holder, plain] = [new Visitor(1), new Visitor(2, {}, true)];
     holder.loads(AFTER, AFTER.files);
     holder.loads(BEFORE, BEFORE.files);
-    released.loads(BEFORE);
-    connect(holder, released, swarm);
-    released.requests(BEFORE, script);
-    exchange([holder, released]);
-    assert.ok(released.has(BEFORE, script));
+    plain.loads(BEFORE);
+    connect(holder, plain, swarm);
+    plain.requests(BEFORE, script);
+    exchange([holder, plain]);
+    assert.ok(plain.has(BEFORE, script));
     assert.deepEqual([...sent(holder.effects, "proofs"), ...sent(holder.effects, "files")], []);
     assert.deepEqual(
       sent(holder.effects, "open").map(({ content }) => content),

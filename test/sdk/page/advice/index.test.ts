@@ -1,3 +1,4 @@
+import { VERSION } from "#sdk/base/version.ts";
 import "#test/support/own-process.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -14,7 +15,7 @@ const RUNNING = { ...statsOf({}), peer: "1".repeat(32) };
 test("a file that was requested too early is explained in the panel, and on the console once there was a peer", async (t) => {
   const advice = filePreloaded("game.data");
   const warn = t.mock.method(console, "warn", () => undefined);
-  const page = { options: {}, tabPage: { adviceOnFiles: () => advice } };
+  const page = { version: VERSION, options: {}, tabPage: { adviceOnFiles: () => advice } };
   for (const looksWithPeers of [0, 1]) {
     const found = await advise({
       rivulet: { stats: RUNNING },
@@ -34,7 +35,7 @@ test("a fix that the manifest service's error has given is not repeated, and its
   const adviseAfter = (message: string) =>
     advise({
       rivulet: { stats: RUNNING },
-      page: { options: {} },
+      page: { version: VERSION, options: {} },
       problems: [asProblem("segments-unlisted", serviceRefused(502, message))],
       looksWithPeers: 2,
     } as never);
@@ -47,6 +48,11 @@ test("a fix that the manifest service's error has given is not repeated, and its
 
 test("a tab whose engine starts again after a freeze gives no advice", async (t) => {
   const service = t.mock.method(Probes.prototype, "service", async () => serviceRefused(400, "No viewer."));
-  const woken = { rivulet: { stats: statsOf({}) }, page: { options: {} }, problems: [], looksWithPeers: 2 };
+  const woken = {
+    rivulet: { stats: statsOf({}) },
+    page: { version: VERSION, options: {} },
+    problems: [],
+    looksWithPeers: 2,
+  };
   assert.deepEqual([await advise(woken as never), service.mock.callCount()], [[], 0]);
 });

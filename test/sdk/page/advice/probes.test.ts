@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pageNotes } from "#sdk/client/page-notes.ts";
 import { Probes } from "#sdk/page/advice/probes.ts";
+import { SHARED } from "#sdk/platform/page-shared.ts";
 import { openStreamSite } from "#test/support/client/stream-site.ts";
 import { storeFolder } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -16,7 +17,7 @@ test("the probe alone shows the service that two viewers' URLs differ in a sessi
   }));
   const segments = film("/film", 2);
   const notes = pageNotes();
-  t.after(() => Reflect.deleteProperty(globalThis, Symbol.for("rivulet.notes")));
+  t.after(() => Reflect.deleteProperty(globalThis, Symbol.for(`${SHARED}notes`)));
 
   /** A viewer who is alone sends no request, as one does that backs off. */
   async function adviceFor(session: number) {

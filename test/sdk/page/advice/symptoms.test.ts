@@ -1,3 +1,4 @@
+import { VERSION } from "#sdk/base/version.ts";
 import "#test/support/own-process.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -26,7 +27,7 @@ test("a short video is no page's main video once the adapter has run, although i
   t.after(() => stopping.abort());
   const symptoms = new Symptoms(
     { stats: statsOf({}), lists: () => false, on() {} } as never,
-    { options: { signal: "wss://signal.example" }, hasPlayer: false },
+    { options: { signal: "wss://signal.example" }, version: VERSION, hasPlayer: false },
     { load, signal: stopping.signal },
   );
   await symptoms.look();

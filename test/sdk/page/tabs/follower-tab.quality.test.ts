@@ -28,8 +28,3 @@ test("what a follower has measured reaches the leader before it closes", async (
   const { stats } = await closeFollower(t, NO_STATS);
   assert.deepEqual(stats.quality, { ...NO_QUALITY, stalls: 1, stalledMs: 700 });
 });
-
-test("a leader of an earlier release is sent no quality", async (t) => {
-  const { quality: _, ...earlier } = NO_STATS;
-  assert.equal((await closeFollower(t, earlier)).stats.quality, undefined);
-});

@@ -161,7 +161,10 @@ test("an engine's script that does not come leaves the page to the origin, and t
   const broken = browser.open({ loadEngine: () => Promise.reject(new TypeError("404")) });
   const fetching = broken.fetch("/video.bin");
   const next = browser.open();
-  await assert.rejects(broken.ready, { code: "unsupported-browser", message: /serve rivulet-engine\.js/ });
+  await assert.rejects(broken.ready, {
+    code: "unsupported-browser",
+    message: /Deploy all of Rivulet's scripts/,
+  });
   assert.equal(await (await fetching).text(), "the origin's own");
   assert.deepEqual(
     [broken.state, broken.error?.code, broken.role],

@@ -75,12 +75,6 @@ describe("a call's polite side", () => {
       "send answer",
     ]);
   });
-
-  it("applies its offer when a member of 0.2.0 answers it", async (t) => {
-    const { rtc, receive } = negotiated(t, { isPolite: true });
-    rtc.onnegotiationneeded();
-    assert.deepEqual(await receive("answer", "new"), ["send offer", "local offer", "remote answer"]);
-  });
 });
 
 describe("a call's connection whose ICE has failed", () => {

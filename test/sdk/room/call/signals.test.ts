@@ -8,7 +8,7 @@ const streams = (sent: unknown, shown: unknown = []) => ({ type: "streams", sent
 const offer = (sdp: unknown) => ({ type: "offer", connection: 1, sdp });
 
 describe("signals of a call", () => {
-  it("are read up to their limits, without what a later release may add", () => {
+  it("are read up to their limits, without unknown fields", () => {
     for (const signal of [
       streams([ENTRY], [{ id: 1, height: 16_384 }]),
       streams([{ ...ENTRY, stereo: true }]),

@@ -33,14 +33,6 @@ describe("ShareWorkerHost", () => {
     equal(sent.join(), "part,aborted");
   });
 
-  for (const name of ["dance", "toString"])
-    it(`reports the unknown call "${name}" as a version mismatch`, async () => {
-      const { host, sent } = startHost();
-      const newer: unknown = { id: 1, ask: name, question: {} };
-      await host.receive(newer as Parameters<ShareWorkerHost["receive"]>[0]);
-      equal(sent.join(), "worker-unavailable");
-    });
-
   it("refuses calls about a share that is not open", async () => {
     const { host, sent } = startHost();
     await host.receive({ id: 1, ask: "read", question: { share: "x", piece: 0 } });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
-import { unreachable } from "#sdk/platform/secure/connection.ts";
+import { unreachable, untrusted } from "#sdk/platform/secure/connection.ts";
+import { refusal } from "#sdk/platform/tracker/connection.ts";
 import { DEFAULT_TEXTS } from "#sdk/share/element/default-texts.ts";
 import { formatFiles, formatPart, formatRate, formatRemaining, ratioOf } from "#sdk/share/element/format.ts";
 import { Roster } from "#sdk/share/element/parts/roster.ts";
@@ -181,6 +182,16 @@ test("each failure that a person can do something about has words of its own, an
     troubleOf(text, new RivuletError("constructor" as never, "odd")).title,
     "Something went wrong",
   );
+});
+
+test("a peer or a server of another protocol version is named as such, with the advice to update", (t) => {
+  t.mock.method(console, "warn", () => undefined);
+  for (const error of [untrusted("version"), refusal({ type: "error", code: "version", message: "No." })]) {
+    const trouble = troubleOf(text, error);
+    assert.match(trouble.title, /version/);
+    assert.match(trouble.text, /update/);
+    assert.match(error.message, /Update/);
+  }
 });
 
 test("a blocked receiver is told to try another network, and no text has an engineer's terms", (t) => {

@@ -71,7 +71,7 @@ test("a listing can be written and read", () => {
   );
 });
 
-test("empty folders and programs have fields of their own, which older versions ignore", () => {
+test("empty folders and programs have fields of their own", () => {
   const files = [
     { path: "project/run.sh", sizeBytes: 3, executable: true },
     { path: "project/read.me", sizeBytes: 1 },

@@ -12,7 +12,7 @@ const fill = (length: number, value: number) => new Uint8Array(length).fill(valu
 
 /** The bytes of each message, as in contributing/protocol/share.md. */
 const VECTORS: readonly (readonly [string, ShareMessage])[] = [
-  [`8001${"11".repeat(32)}`, { type: "greeting", version: 1, nonce: fill(32, 0x11) }],
+  [`8003${"11".repeat(32)}`, { type: "greeting", version: 3, nonce: fill(32, 0x11) }],
   [`81${"22".repeat(32)}${"33".repeat(32)}`, { type: "proof", knows: fill(32, 0x22), bound: fill(32, 0x33) }],
   ["8203", { type: "refusal", reason: "intercepted" }],
   ["830000000500000007", { type: "ask", listingFrom: 5, hashesFrom: 7 }],
@@ -49,7 +49,7 @@ test("of a later version's hello, only the version is read", () => {
 test("a message with a wrong length, over a limit, or of an unknown type is refused", () => {
   const bad = [
     "80",
-    `8001${"11".repeat(31)}`,
+    `8003${"11".repeat(31)}`,
     `81${"22".repeat(63)}`,
     "82",
     "8300000005",

@@ -89,15 +89,6 @@ test("a download that 0.2.0 began is resumed, and its files get the names that i
   assertTree(folder, given);
 });
 
-test("each part that 0.2.0 would look for under another name is listed for it", async (t) => {
-  const paths = ["gear", "gear.part", "n".repeat(245), ".rivulet-a"];
-  const folder = plant(t);
-  await visit(folder, filesNamed(paths), { end: 5 });
-  const { renamed } = JSON.parse(readFileSync(join(folder, `${PROGRESS}.json`), "utf8"));
-  assert.deepEqual({ ...renamed }, { 0: "gear (2)", 2: paths[2], 3: paths[3] });
-  for (const [file, path] of paths.entries()) statSync(join(folder, `${renamed[file] ?? path}.part`));
-});
-
 test("a file that later gets the name of a finished file's part is not taken for that part", async (t) => {
   const given = filesNamed(["a", "b"]);
   const folder = plant(t);

@@ -11,8 +11,6 @@ import {
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { concatBytes, KIB } from "#sdk/base/bytes.ts";
-import { CAN_REMAINDERS } from "#sdk/protocol/capabilities.ts";
-import { decodeFrame, encodeFrame } from "#sdk/protocol/frame.ts";
 import { MemoryShareSink } from "#sdk/share/browser/memory-sink.ts";
 import { FileSink } from "#sdk/share/terminal/file-sink.ts";
 import { openFileSource } from "#sdk/share/terminal/file-source.ts";
@@ -32,7 +30,7 @@ const FILES = {
   "d/z": someBytes(90 * KIB),
 };
 const LOG = 2;
-const [ASK_REMAINDER, REMAINDER, SETTLED] = [0x87, 0x88, 0x89];
+const [_ASK_REMAINDER, REMAINDER, _SETTLED] = [0x87, 0x88, 0x89];
 const ONLY_THE_LOG = { code: "files-missing", message: /^1 of \d files .* removed them: "d\/log"\./ };
 
 const completeFiles = (share: RunningShare): string[] =>
@@ -145,24 +143,5 @@ describe("a lost file costs only itself", { concurrency: true, timeout: 120_000 
       await assert.rejects(receiver.done, { message: /^5 of 5 files .* or an adjacent file/ });
       assert.ok(altered > 0);
       assert.deepEqual([...receiver.sink.written].sort(), [0, 4]);
-    }));
-
-  it("and a peer that has not announced remainders is sent no message about them", () =>
-    inLab(async (lab) => {
-      const types = new Set<number | undefined>();
-      lab.net.alter = (bytes) => {
-        types.add(bytes[0]);
-        if (bytes[0] !== 0x01) return bytes;
-        const hello = decodeFrame(bytes);
-        return encodeFrame({ ...hello, request: hello.request & ~CAN_REMAINDERS });
-      };
-      const { sender } = await sendWithoutLog(lab);
-      const receiver = await lab.receive(sender.token);
-      await assert.rejects(receiver.done, { message: /^5 of 5 files/ });
-      assert.deepEqual(
-        [ASK_REMAINDER, REMAINDER, SETTLED].filter((type) => types.has(type)),
-        [],
-      );
-      await waitFor(() => sender.progress.peers[0]?.complete === 1);
     }));
 });

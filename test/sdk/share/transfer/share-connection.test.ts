@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { parseContentId, parsePeerId } from "#sdk/base/ids.ts";
 import type { Connection, ConnectionEvents } from "#sdk/engine/ports.ts";
 import { makeProof } from "#sdk/platform/secure/handshake.ts";
-import { HANDSHAKE_VERSION } from "#sdk/protocol/handshake.ts";
+import { PROTOCOL_VERSION } from "#sdk/protocol/limits.ts";
 import { readShareMessage, type ShareMessage, writeShareMessage } from "#sdk/share/format/messages.ts";
 import { ShareConnection } from "#sdk/share/transfer/share-connection.ts";
 import { waitFor } from "../../../support/wait-for.ts";
@@ -71,7 +71,7 @@ function dialled(ownProve = prove) {
   link.signal(described("answer", 4));
   const deliver = (message: ShareMessage | Uint8Array) =>
     events.onFrame(connection, message instanceof Uint8Array ? message : writeShareMessage(message).slice());
-  const greet = (version = HANDSHAKE_VERSION) => deliver({ type: "greeting", version, nonce: bytes(2) });
+  const greet = (version = PROTOCOL_VERSION) => deliver({ type: "greeting", version, nonce: bytes(2) });
   const theirProof = async () => {
     const pair = <T>(dialler: T, answerer: T) => ({ dialler, answerer });
     const transcript = {
@@ -185,7 +185,7 @@ test("only the first description of an end counts, as in WebRTC", async () => {
 test("a peer with a later version gets a refusal", () => {
   const { log, sentTypes, greet, open } = dialled();
   open();
-  greet(HANDSHAKE_VERSION + 1);
+  greet(PROTOCOL_VERSION + 1);
   assert.deepEqual(log, ["version by us", "hung up", "closed"]);
   assert.deepEqual(sentTypes(), ["greeting", "refusal"]);
 });

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import { type CachedPart, readCache } from "#sdk/site/seeding/cache-reader.ts";
+import { minute } from "#sdk/base/time.ts";
+import { type CachedPart, PART_BYTES, readCache } from "#sdk/site/seeding/cache-reader.ts";
 import { readThrough, sendParts, sendWhole } from "#sdk/site/seeding/remote-cache.ts";
+import { nextMessage } from "#sdk/site/service-worker-call.ts";
 import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
@@ -13,12 +15,6 @@ async function all(parts: AsyncIterable<CachedPart>): Promise<CachedPart[]> {
   for await (const part of parts) read.push(part);
   return read;
 }
-
-test("the range that a page of an earlier release wants is a miss, without a request", async (t) => {
-  const fetch = t.mock.method(globalThis, "fetch", async () => new Response("abc"));
-  assert.deepEqual(await all(readCache({ url, range: { start: 0, end: MIB } })), []);
-  assert.equal(fetch.mock.callCount(), 0);
-});
 
 for (const [headers, isPrivate] of [
   [{ "cache-control": "private, max-age=60" }, true],
@@ -33,27 +29,37 @@ for (const [headers, isPrivate] of [
     assert.equal(fetch.mock.calls[0]?.arguments[1]?.cache, "only-if-cached");
   });
 
-/** A Service Worker that replies with `send`, from a file of three bytes. */
-function worker(send: typeof sendParts, isPrivate = false) {
-  const state = { readBytes: 0, isOver: false };
-  async function* parts(): AsyncGenerator<CachedPart> {
-    try {
-      yield { type: "head", isPrivate, date: 0, ageMs: 0 };
-      while (state.readBytes < 3) yield { type: "bytes", offset: state.readBytes++, bytes: Uint8Array.of(7) };
-    } finally {
-      state.isOver = true;
-    }
+async function* threeParts(
+  state: { readParts: number; isOver: boolean },
+  isPrivate = false,
+): AsyncGenerator<CachedPart> {
+  try {
+    yield { type: "head", isPrivate, date: 0, ageMs: 0 };
+    while (state.readParts < 3)
+      yield {
+        type: "bytes",
+        offset: state.readParts++ * PART_BYTES,
+        bytes: new Uint8Array(PART_BYTES).fill(7),
+      };
+  } finally {
+    state.isOver = true;
   }
-  const postMessage = (_: unknown, ports: unknown) => void send(parts(), (ports as [MessagePort])[0]);
+}
+
+/** A Service Worker with a file of three parts. */
+function worker() {
+  const state = { readParts: 0, isOver: false };
+  const postMessage = (_: unknown, ports: unknown) =>
+    void sendParts(threeParts(state), (ports as [MessagePort])[0]);
   return { state, read: () => readThrough({ postMessage }, { url }) };
 }
 
 test("the Service Worker reads no further than the page has asked, and stops with it", async () => {
-  const { state, read } = worker(sendParts);
+  const { state, read } = worker();
   for await (const { type } of read()) if (type === "bytes") break;
   await waitFor(() => state.isOver);
-  assert.equal(state.readBytes, 1);
-  assert.equal((await all(worker(sendParts).read())).length, 4);
+  assert.equal(state.readParts, 1);
+  assert.equal((await all(worker().read())).length, 4);
 });
 
 for (const [chunks, messages] of [
@@ -67,10 +73,10 @@ for (const [chunks, messages] of [
     const body = new ReadableStream({ pull: (to) => (unread[0] ? to.enqueue(unread.shift()) : to.close()) });
     t.mock.method(globalThis, "fetch", async () => new Response(body));
     let posted = { callCount: () => 0 };
-    const postMessage = ({ inBatches }: { inBatches: boolean }, ports: unknown) => {
+    const postMessage = (_: unknown, ports: unknown) => {
       const [port] = ports as [MessagePort];
       posted = t.mock.method(port, "postMessage").mock;
-      void sendParts(readCache({ url }), port, inBatches);
+      void sendParts(readCache({ url }), port);
     };
     const file = Buffer.alloc((chunks * MIB) / 16);
     for (const part of await all(readThrough({ postMessage }, { url })))
@@ -79,8 +85,13 @@ for (const [chunks, messages] of [
     assert.equal(posted.callCount(), messages);
   });
 
-test("earlier releases exchange the whole file, unless it is private", async () => {
-  const [, whole] = await all(worker(sendWhole).read());
-  assert.deepEqual(whole, { type: "bytes", offset: 0, bytes: Uint8Array.of(7, 7, 7) });
-  assert.deepEqual(await all(worker(sendWhole, true).read()), []);
+test("prefetching gets the whole file, unless it is private", async () => {
+  const read = async (isPrivate: boolean) => {
+    const { port1, port2 } = new MessageChannel();
+    await sendWhole(threeParts({ readParts: 0, isOver: false }, isPrivate), port2);
+    const whole = await nextMessage<ArrayBuffer | null>(port1, minute);
+    port1.close();
+    return whole && new Uint8Array(whole);
+  };
+  assert.deepEqual([await read(false), await read(true)], [new Uint8Array(3 * PART_BYTES).fill(7), null]);
 });

@@ -24,7 +24,7 @@ function response(timing: Partial<Timing> = {}): Load {
 const MEDIA = response({ initiatorType: "audio", responseStatus: 206 });
 
 function player(spans: readonly (readonly [number, number])[], isReadable = false): Load {
-  return { kind: "player", url: FILE, spans, isPaused: true, isSeekable: true, isReadable };
+  return { kind: "player", url: FILE, spans, isReadable };
 }
 
 /** `cached`: what the HTTP cache has. All files have `SIZE` bytes. */
@@ -35,7 +35,7 @@ function stage(
 ) {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"], now: SINCE });
   const stored = new Map<string, number>();
-  const reads: CacheQuery[] = [];
+  const reads: (CacheQuery & { range?: object })[] = [];
   const found: [url: string, isCached: boolean][] = [];
   const counted = { wire: 0, decoded: 0 };
   const countedUrls = new Set<string>();

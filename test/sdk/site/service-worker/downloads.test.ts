@@ -61,7 +61,7 @@ function stage(t: TestContext, support = CHROMIUM, as: Partial<ListedFile> = {})
   const announce = (given: Partial<DownloadLink> = {}) => {
     const reports: DownloadReport[] = [];
     const port = { postMessage: (report: DownloadReport) => reports.push(report), close: () => undefined };
-    const link = { url: VIDEO, name: "", isOptedIn: false, referrer: VIDEO, storeBytes: 1e9, ...given };
+    const link = { url: VIDEO, name: "", isOptedIn: false, storeBytes: 1e9, ...given };
     downloads.expect({ referrerPolicy: "", ...link }, "page", port as unknown as MessagePort);
     const [expected] = reports;
     assert.equal(expected?.state, "expected");

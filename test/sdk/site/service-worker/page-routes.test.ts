@@ -28,7 +28,10 @@ async function stage(t: TestContext) {
     if (page !== "public") players.setGuarded(page);
     const port = { postMessage: ({ type }: { type: string }) => type === "loaded" && loaded.push(page) };
     routes.of(page).manifests.update(MANIFEST, catalogue);
-    routes.of(page).leaders.lead(MANIFEST, page, Object.assign(port, { close: t.mock.fn() }) as never);
+    routes.of(page).leaders.lead(MANIFEST, page, Object.assign(port, { close: t.mock.fn() }) as never, {
+      company: true,
+      waitsForPeers: false,
+    });
   }
   return { routes, loaded };
 }

@@ -84,9 +84,9 @@ test("a segment that waits for a source is aborted immediately, and leaves no ti
 function starting() {
   const { promise: ready, resolve: start } = deferred();
   const adopted: (readonly [url: string, text: string, offset: number])[] = [];
-  const adopt = async (url: string, bytes: Uint8Array, offset: number) =>
+  const keep = (url: string, bytes: Uint8Array, { offset = 0 }) =>
     adopted.push([url, new TextDecoder().decode(bytes), offset]);
-  return { late: lazySource(Promise.resolve({ ...sourceOf("peers"), ready, adopt })), start, adopted };
+  return { late: lazySource(Promise.resolve({ ...sourceOf("peers"), ready, keep })), start, adopted };
 }
 
 const AT_ONCE = { playback: { dueInMs: 0 } };
@@ -199,7 +199,7 @@ test("the bandwidth of a segment that came before the engine ran is passed on wi
   const adopted = deferred<void>();
   const source = {
     line: undefined,
-    adopt: async () => adopted.resolve(),
+    keep: () => adopted.resolve(),
     fetch: async (_url: string, init?: { playback?: { line?: unknown } }) => {
       estimates.push(init?.playback?.line);
       return new Response("peers");
@@ -231,7 +231,7 @@ test("a segment with a login that came before Rivulet is seeded only if authHead
   ]);
 });
 
-test("a source with `keep` gets the segments that came before it ran, with their playlist and any offset", async (t) => {
+test("a source gets the segments that came before it ran, with their playlist and any offset", async (t) => {
   t.mock.method(
     globalThis,
     "fetch",
@@ -243,9 +243,9 @@ test("a source with `keep` gets the segments that came before it ran, with their
   );
   const { promise: ready, resolve: start } = deferred();
   const kept: Record<string, unknown> = {};
-  const [adopt, bypassed] = [t.mock.fn(), t.mock.fn()];
+  const bypassed = t.mock.fn();
   const keep = (url: string, _bytes: Uint8Array, details: unknown) => Object.assign(kept, { [url]: details });
-  const late = lazySource(Promise.resolve({ ...sourceOf("peers"), ready, keep, adopt, bypassed }));
+  const late = lazySource(Promise.resolve({ ...sourceOf("peers"), ready, keep, bypassed }));
   const playback = { dueInMs: 0, playlist: "https://cdn.example/a.m3u8" };
   for (const url of ["/whole", "/range"]) await late.fetch(url, { playback });
   for (const bytes of [3, 4]) late.bypassed?.(bytes);
@@ -257,7 +257,10 @@ test("a source with `keep` gets the segments that came before it ran, with their
     "/whole": { playback, offset: undefined, request, headers: [type] },
     "/range": { playback, offset: 0, request, headers: [["content-range", "bytes 0-4/9"], type] },
   });
-  assert.deepEqual([adopt.mock.callCount(), bypassed.mock.calls.map((call) => call.arguments)], [0, [[7]]]);
+  assert.deepEqual(
+    bypassed.mock.calls.map((call) => call.arguments),
+    [[7]],
+  );
 });
 
 test("six segments are held for a late Rivulet, and the others are counted", async (t) => {

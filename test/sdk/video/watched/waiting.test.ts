@@ -1,3 +1,4 @@
+import { VERSION } from "#sdk/base/version.ts";
 import "#test/support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -34,7 +35,7 @@ async function listsItsTitle(t: TestContext, given: Restriction): Promise<boolea
   await settled();
   const details = { playback: { playlist: `${CDN}/a.m3u8` }, headers: [["cache-control", "max-age=60"]] };
   const latest = [1, 2, 3].map((n) => ({ url: `${CDN}/${n}.ts`, sizeBytes: 100_000, details }));
-  const visit = { options, page: {}, held: { latest }, spillHeld() {} };
+  const visit = { version: VERSION, options, page: {}, held: { latest }, spillHeld() {} };
   const plugin = start(visit as unknown as WaitingVisit, { presence } as never);
   await settled();
   plugin.close();

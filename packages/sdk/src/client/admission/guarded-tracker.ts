@@ -208,8 +208,8 @@ export class GuardedTracker implements Tracker {
   #giveUp(): void {
     this.close();
     const message =
-      "Nothing is shared: video behind a login needs a signaling server that checks tokens and is newer than 0.2.0. " +
-      "Update the server, and start it with --token-secret-file or --token-jwks.";
+      "Nothing is shared: video behind a login needs a signaling server that checks tokens. " +
+      "Start it with --token-secret-file or --token-jwks.";
     this.#events.onRefused(new RivuletError("guard-unavailable", message));
     this.#events.onDown();
   }

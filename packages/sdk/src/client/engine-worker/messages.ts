@@ -14,7 +14,7 @@ import type { CheckedOptions } from "../options.ts";
 export const MESSAGES_VERSION = `${VERSION}+8`;
 
 /*
- * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's
+ * What a page and its engine's worker send each other. The engine's
  * inputs and effects are plain data, and cross as they are; bytes are transferred, not copied.
  */
 

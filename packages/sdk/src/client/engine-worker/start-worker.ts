@@ -3,7 +3,7 @@ import { trustedUrl } from "../../platform/trusted-url.ts";
 /** `rivulet-engine.js` runs an engine only in a worker of this name; developer tools show it too. */
 export const WORKER_NAME = "rivulet-engine";
 
-/** A worker's first message. Its fields stay in all releases. */
+/** A worker's first message. */
 export interface WorkerHello {
   readonly version: string;
   /** Whether this browser has data channels in workers. */

@@ -14,11 +14,11 @@ export type ListedFileEntry = readonly [
   root: Uint8Array,
   /** The SHA-256 of each piece, one after the other. */
   hashes: Uint8Array,
-  /** The manifest that lists it. Earlier releases omit it. */
+  /** The manifest that lists it. Older stored records lack it. */
   version?: ManifestVersion | undefined,
 ];
 
-/** What a manifest lists. The Service Worker stores it, so its names and its format must stay. */
+/** What a manifest lists. A stored format: the Service Worker keeps it on disk. */
 export interface ListedFiles {
   /** SHA-256 of the manifest, lower-case hex; empty when nothing is listed. */
   readonly content: string;

@@ -22,7 +22,7 @@ export type UrlOptions = Partial<
   readonly siteBase?: string | undefined;
 };
 
-/** A manifest's URL before redirects, and the SHA-256 of its bytes. The Service Worker stores it, so its names must stay. */
+/** A manifest's URL before redirects, and the SHA-256 of its bytes. Part of the stored `ListedFiles`. */
 export interface ManifestVersion {
   readonly url: string;
   readonly content: string;

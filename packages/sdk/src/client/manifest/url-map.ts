@@ -1,7 +1,7 @@
 import { ignoring } from "../../content/stream-urls.ts";
 import { keyOf } from "../../platform/urls.ts";
 
-/** Which URLs the site's owner declares to have the same bytes. The Service Worker stores it, so its names must stay. */
+/** Which URLs the site's owner declares to have the same bytes. Part of the stored `ListedFiles`. */
 export interface UrlRules {
   /** The folder that the manifest's paths are relative to. */
   readonly folder: string;

@@ -8,7 +8,7 @@ import { parseUrl } from "../../platform/urls.ts";
  */
 export type Wish = readonly [kind: "named" | "link" | "hint", url: string];
 
-/** What one tab wants prefetched. Tabs of different releases exchange it, so its names must stay. */
+/** What one tab wants prefetched. */
 export interface Wishes {
   /** The tab's URL. Each path gets a budget of its own. */
   readonly page: string;

@@ -1,9 +1,10 @@
+import { SHARED } from "../../platform/page-shared.ts";
 import { EarlyMedia } from "./early-media.ts";
 import type { PlayerState } from "./measured-media.ts";
 
-/** All scripts of a page, of any release, share the objects under these keys: their public members must stay as they are. */
-export const QUALITY = Symbol.for("rivulet.quality");
-export const WAITING_PLAYERS = Symbol.for("rivulet.waitingPlayers");
+/** A page's scripts share the objects under these keys. */
+export const QUALITY = Symbol.for(`${SHARED}quality`);
+export const WAITING_PLAYERS = Symbol.for(`${SHARED}waitingPlayers`);
 
 export interface MeasuredPage<Quality = Pick<EarlyMedia, "measure">> {
   [QUALITY]?: Quality;

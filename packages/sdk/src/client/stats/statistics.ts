@@ -46,8 +46,8 @@ export interface PeerStats {
   readonly uploadBytesPerSecond: number;
 }
 
-/** `rivulet.stats`. Optional fields are missing while a tab of an earlier release runs the engine. */
-export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
+/** `rivulet.stats`. */
+export interface RivuletStats extends BytesBySource, PrefetchStats {
   /** This page's own peer id; empty while starting, or when everything comes from the origin. */
   readonly peer: string;
   /** The connection to the signaling server; `off` when everything comes from the origin. */
@@ -59,9 +59,9 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   /** `originBytes` after decompression, which compares with `peerBytes` and `storeBytes`. */
   readonly originDecodedBytes: number;
   /** The part of `originBytes` that was video segments without a listing, or that a player loaded itself. */
-  readonly unlistedBytes?: number;
+  readonly unlistedBytes: number;
   /** `originBytes` by why peers did not deliver them. They add up to it, and each only grows. */
-  readonly originReasons?: OriginBytesByReason;
+  readonly originReasons: OriginBytesByReason;
   /** `peerBytes` ÷ (`peerBytes` + `storeBytes` + `originDecodedBytes`), 0 to 1. */
   readonly offloadRatio: number;
   /** Bytes sent to peers, as on the wire. */
@@ -69,14 +69,14 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   /** Bytes of pieces that were dropped because they failed verification. */
   readonly wastedBytes: number;
   /** Playback and page quality. */
-  readonly quality?: QualityStats;
+  readonly quality: QualityStats;
   readonly peers: readonly PeerStats[];
   /** Resources of which the page got any bytes. */
   readonly resources: readonly ResourceStats[];
 }
 
 /** An account's totals as the stats of a page without an engine. */
-export function statsOf(totals: Counts): RivuletStats & { readonly originReasons: OriginBytesByReason } {
+export function statsOf(totals: Counts): RivuletStats {
   const { originDecodedBytes = 0, peerBytes = 0, storeBytes = 0 } = totals;
   const originReasons = {} as Record<FallbackReason, number>;
   let originBytes = 0;

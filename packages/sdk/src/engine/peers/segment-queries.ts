@@ -57,7 +57,7 @@ export class SegmentQueries {
 
   /**
    * What the peer has of each of a track's segments.
-   * @param hasFile whether its file list has all of a file. That is all that a peer of an earlier release says, and one whose URLs
+   * @param hasFile whether its file list has all of a file. That is all that a peer says whose URLs
    * have a token that no rule removes.
    */
   availability(

@@ -235,7 +235,7 @@ class OriginAssignment {
   }
 
   /**
-   * True if a connected peer that is fetching the piece outranks us, whether or not it is an origin fetcher. All releases compare the
+   * True if a connected peer that is fetching the piece outranks us, whether or not it is an origin fetcher. All peers compare the
    * piece's own block here. Otherwise two peers could both cancel.
    */
   outranked(piece: number): boolean {

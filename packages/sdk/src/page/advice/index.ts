@@ -3,6 +3,7 @@
 import { fixedWaitMs } from "../../client/deadlines.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import { hasSaid, say } from "../../platform/console.ts";
+import { hasOtherLoader } from "../../platform/other-release.ts";
 import { type Advice, CAUSES } from "../../protocol/advice/causes.ts";
 import { ownTabs } from "../../protocol/advice/player-advice.ts";
 import { adviceOfProblem } from "../../protocol/advice/problems.ts";
@@ -19,6 +20,7 @@ const REASONS_WITH_PEERS = /^(too-early|too-slow|not-on-peers)$/;
 const PROBES = new WeakMap<Symptoms, Probes>();
 
 export async function advise(symptoms: Symptoms): Promise<Advice[]> {
+  if (hasOtherLoader(symptoms.page)) return [];
   // The engine that had those peers is starting again, as after the browser has frozen the tab.
   if (symptoms.looksWithPeers > 0 && symptoms.rivulet.stats.peer === "") return [];
   const notes = pageNotes();

@@ -8,12 +8,14 @@ import type { Rivulet } from "../../client/rivulet.ts";
 import { listen } from "../../platform/abort.ts";
 import { observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
+import type { Versioned } from "../../platform/other-release.ts";
+import { SHARED } from "../../platform/page-shared.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import type { Problem } from "../../protocol/advice/problems.ts";
 import { watchLargeLoads } from "../large-loads.ts";
 
 /** Under this key an instance has its `Symptoms`, for the debug panel. */
-export const SYMPTOMS = Symbol.for("rivulet.symptoms");
+export const SYMPTOMS = Symbol.for(`${SHARED}symptoms`);
 
 const LOOK_AFTER_MS = 5 * second;
 /** As for `rivulet prepare`. */
@@ -33,7 +35,7 @@ export interface FileAdvisor {
 }
 
 /** What is observed besides the instance. A `Visit` is one. */
-export interface ObservedPage {
+export interface ObservedPage extends Versioned {
   readonly options: GivenOptions;
   readonly hasPlayer: boolean;
   /** Only a script tag observes the page's requests. */
@@ -59,7 +61,7 @@ export interface AdviceScript {
 
 /**
  * Notices that a page has played video or loaded a large file, and has saved nothing although it could have. Only then does it
- * load the script that finds the cause. That may be of a later release, so the members keep their names.
+ * load the script that finds the cause.
  */
 export class Symptoms {
   declare readonly rivulet: Pick<Rivulet, "stats" | "error" | "lists" | "lookUp" | "on">;
@@ -180,9 +182,7 @@ export class Symptoms {
     const expectsSavingsFrom = fixedWaitMs(this.page.options) ? PATIENT_BYTES : LARGE_BYTES;
     if (!segment && !this.file && originBytes < expectsSavingsFrom) return false;
     const hasIdlePeers =
-      this.looksWithPeers > 1 &&
-      !originReasons?.["low-bandwidth"] &&
-      originBytes > 2 * (originReasons?.alone ?? 0);
+      this.looksWithPeers > 1 && !originReasons["low-bandwidth"] && originBytes > 2 * originReasons.alone;
     return hasIdlePeers || this.isOffline || this.problems[0] || this.page.waiting?.presence.hasOwnTab;
   }
 }

@@ -169,9 +169,13 @@ export class TabRole {
     } catch (cause) {
       if (generation !== this.#generation) return;
       void this.leave();
-      const message =
-        "The engine failed to start: serve rivulet-engine.js and rivulet.js of the same release.";
-      onFail(asRivuletError(cause, "unsupported-browser", message));
+      onFail(
+        asRivuletError(
+          cause,
+          "unsupported-browser",
+          "The engine failed to start. Deploy all of Rivulet's scripts.",
+        ),
+      );
     }
   }
 

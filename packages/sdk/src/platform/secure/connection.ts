@@ -3,11 +3,11 @@ import type { ContentId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import type { Connection, ConnectionEvents, Transport } from "../../engine/ports.ts";
 import {
-  HANDSHAKE_VERSION,
   type HandshakeMessage,
   readHandshakeMessage,
   writeHandshakeMessage,
 } from "../../protocol/handshake.ts";
+import { PROTOCOL_VERSION } from "../../protocol/limits.ts";
 import { type StartTimer, startTimer } from "../tracker/connection.ts";
 import {
   Certificates,
@@ -127,7 +127,7 @@ export class SecureConnection implements Connection {
     this.#state = { name: "greeted" };
     this.#awaitsVerdict = true;
     this.#stopTimer = start(() => this.#refuse("silent"), HANDSHAKE_TIMEOUT_MS);
-    this.#inner.send(writeHandshakeMessage({ type: "greeting", version: HANDSHAKE_VERSION, nonce }));
+    this.#inner.send(writeHandshakeMessage({ type: "greeting", version: PROTOCOL_VERSION, nonce }));
   }
 
   #receive(bytes: Uint8Array): void {
@@ -160,7 +160,7 @@ export class SecureConnection implements Connection {
   #prove(greeting: HandshakeMessage & { type: "greeting" }): void {
     const { initiator, self, peer, content, nonce, prove } = this.#options;
     if (this.#state.name !== "greeted") return this.#refuse("unruly");
-    if (greeting.version !== HANDSHAKE_VERSION) return this.#refuse("version");
+    if (greeting.version !== PROTOCOL_VERSION) return this.#refuse("version");
     const { dialler, answerer } = this.#certificates.fingerprints;
     // Without a certificate of each end, the proof cannot be bound to this connection.
     if (!dialler || !answerer) return this.#refuse("intercepted");
@@ -233,7 +233,8 @@ const NO_PROOF =
   "A peer connected, but did not prove that it has the link before the connection ended. Nothing was sent.";
 
 const DISTRUST_MESSAGES: Readonly<Record<Distrust, string>> = {
-  version: "The other side runs another version of Rivulet. Reload both pages; nothing was sent.",
+  version:
+    "The other side runs another version of Rivulet. Update the older side: reload its page, or install the latest release. Nothing was sent.",
   intercepted:
     "The connection was intercepted: the peers see different certificates, which indicates a man in the middle, most likely the signaling server. Nothing was sent.",
   unknown: "A peer without the link tried to connect. Nothing was sent.",
@@ -243,7 +244,10 @@ const DISTRUST_MESSAGES: Readonly<Record<Distrust, string>> = {
 
 /** The message for the user when one end does not trust the other. */
 export function untrusted(reason: Distrust): RivuletError {
-  return new RivuletError("peer-untrusted", DISTRUST_MESSAGES[reason]);
+  return new RivuletError(
+    reason === "version" ? "protocol-version" : "peer-untrusted",
+    DISTRUST_MESSAGES[reason],
+  );
 }
 
 /** The message for the user when a peer with the link cannot be reached. */

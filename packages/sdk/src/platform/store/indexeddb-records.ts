@@ -32,7 +32,7 @@ export const PERSONAL = "worker:personal";
 export const HEADS = "worker:heads";
 /** The stored files of prefetched pages (site/service-worker/next-pages.ts). */
 export const NEXT_PAGES = "worker:next-pages";
-/** The last write that the browser refused (browser-quota.ts). Pages write it, under the only prefix that earlier releases spare. */
+/** The last write that the browser refused (browser-quota.ts). Pages write it, under the prefix that eviction spares. */
 export const REFUSAL = "worker:refusal";
 /** The segments that were last used before this time have been deleted (old-segments.ts). Pages write it too. */
 export const SWEPT = "worker:swept";

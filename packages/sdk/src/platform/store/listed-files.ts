@@ -76,7 +76,7 @@ export interface OriginHead {
   readonly root: Uint8Array;
   /** False when the origin's response was another file, or one that is chosen for each visitor. */
   readonly isListed: boolean;
-  /** The headers are proved to be those of the listed bytes. Earlier releases omit it. */
+  /** The headers are proved to be those of the listed bytes. Older stored records lack it. */
   readonly isConfirmed?: boolean;
   /** All headers but those of the single response: its length and its range. */
   readonly headers: readonly (readonly [name: string, value: string])[];
@@ -123,7 +123,7 @@ export async function hasPieces(hashes: readonly string[]): Promise<boolean> {
 
 /**
  * Removes all pieces and all of the Service Worker's records. The database itself stays, empty: deleting it would wait for
- * frozen tabs and those of earlier releases, and block pages that want to open it.
+ * frozen tabs, and block pages that want to open it.
  * @throws DOMException when storage is forbidden.
  */
 export async function clearAll(): Promise<void> {

@@ -234,6 +234,11 @@ export function refusal(message: ErrorMessage): RivuletError {
   return new RivuletError("signaling-refused", text, { cause: message });
 }
 
+/** The server speaks another protocol version. */
+export function isVersionRefusal({ code, cause }: RivuletError): boolean {
+  return code === "signaling-refused" && Object(cause).code === "version";
+}
+
 /** The socket could not be created, or the token function has thrown. */
 export function cannotConnect(url: string, cause: unknown): RivuletError {
   const detail = cause instanceof RivuletError ? ` ${cause.message}` : "";

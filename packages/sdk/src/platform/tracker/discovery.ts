@@ -82,7 +82,7 @@ export class Discovery implements Tracker {
     this.#refusal = undefined;
   }
 
-  /** Opens the connections, or closes them. `rivulet-network.js` of any release uses this and `state`. */
+  /** Opens the connections, or closes them. */
   allow(allowed: boolean): void {
     if (allowed === (this.#sources !== undefined)) return;
     this.close();

@@ -35,8 +35,8 @@ export interface Source {
 }
 
 /**
- * One `RTCPeerConnection` with perfect negotiation. Both sides offer, but the impolite one replies with its own offer
- * (in 0.2.0, with an answer). Only it adds slots, which both then send in: so slots have the same numbers on both sides.
+ * One `RTCPeerConnection` with perfect negotiation. Both sides offer, but the impolite one replies with its own offer.
+ * Only it adds slots, which both then send in: so slots have the same numbers on both sides.
  */
 export class Connection {
   readonly id: number;
@@ -52,7 +52,7 @@ export class Connection {
    * The polite side applies its offer only when the answer comes, and so gives way without a rollback. After rollbacks
    * Chromium still decodes frames, but no longer passes them to the track.
    */
-  #unappliedOffer: RTCSessionDescriptionInit | undefined;
+  #hasOffered = false;
   /** This side's descriptions ask for stereo. That lasts: Chromium copies it into its later ones. */
   #isStereo = false;
   #hasConnected = false;
@@ -115,7 +115,7 @@ export class Connection {
   check(now: number): void {
     const { connectionState, signalingState } = this.#rtc;
     const pausedMs = Math.max(0, now - this.#checkedAt - MAX_CHECK_GAP_MS);
-    const awaitsAnswer = signalingState !== "stable" || this.#unappliedOffer;
+    const awaitsAnswer = signalingState !== "stable" || this.#hasOffered;
     this.#checkedAt = now;
     this.#hasConnected ||= this.isConnected;
     if (this.isConnected && (!awaitsAnswer || this.#owner.isSignaling())) {
@@ -173,11 +173,12 @@ export class Connection {
 
   async #offer(): Promise<void> {
     // The browser asks again once it is stable.
-    if (this.#rtc.signalingState !== "stable" || this.#unappliedOffer) return;
+    if (this.#rtc.signalingState !== "stable" || this.#hasOffered) return;
     if (!this.#owner.isPolite) return this.#describe(this.#rtc.remoteDescription ? "offer" : "open");
-    this.#unappliedOffer = await this.#create("offer");
+    const offer = await this.#create("offer");
+    this.#hasOffered = true;
     // This side keeps the DTLS role of its first answer. Given the choice, Firefox swaps roles, which Chromium refuses.
-    const sdp = this.#unappliedOffer.sdp?.replaceAll("a=setup:actpass", "a=setup:active") ?? "";
+    const sdp = offer.sdp?.replaceAll("a=setup:actpass", "a=setup:active") ?? "";
     this.#owner.signal({ type: "offer", connection: this.id, sdp });
   }
 
@@ -217,8 +218,7 @@ export class Connection {
     const type = signal.type === "answer" ? "answer" : "offer";
     if (type === "offer" && rtc.signalingState !== "stable") return;
     if (type === "offer" && !this.#owner.isPolite) return this.#counterOffer(signal.sdp);
-    if (type === "answer" && this.#unappliedOffer) await this.#setLocal(this.#unappliedOffer);
-    this.#unappliedOffer = undefined;
+    this.#hasOffered = false;
     this.#candidates = 0;
     if (signal.type === "offer") this.#renewServers();
     await rtc.setRemoteDescription({ type, sdp: signal.sdp });

@@ -34,7 +34,7 @@ export interface StreamEntry {
   /** False while it is muted. */
   readonly audio: boolean;
   readonly video: boolean;
-  /** The receiver is to ask for stereo in its descriptions. Release 0.2.0 ignores it. */
+  /** The receiver is to ask for stereo in its descriptions. */
   readonly stereo?: true;
 }
 
@@ -55,7 +55,7 @@ export function isLabel(label: unknown): label is string {
 }
 
 /**
- * Undefined for a type of a later release.
+ * Undefined for an unknown type.
  * @throws RivuletError `protocol-violation`.
  */
 export function readSignal(value: unknown): Signal | undefined {

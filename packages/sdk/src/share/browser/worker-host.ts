@@ -1,4 +1,3 @@
-import { hasOwn } from "../../base/compat.ts";
 import { asRivuletError, RivuletError, toPlain } from "../../base/errors.ts";
 import { FileStream } from "../format/file-stream.ts";
 import { blobCrcs } from "./crc32.ts";
@@ -52,7 +51,6 @@ export class ShareWorkerHost {
     const { id } = message;
     if (message.ask === "cancel") return this.#hashing.get(id)?.abort();
     try {
-      if (!hasOwn(this.#handlers, message.ask)) throw unknownCall(message.ask);
       const answer = await this.#handlers[message.ask](message.question as never, id);
       this.#send({ id, answer }, buffersOf(answer));
     } catch (cause) {
@@ -96,11 +94,4 @@ export class ShareWorkerHost {
     this.#shares.delete(share);
     return found;
   }
-}
-
-function unknownCall(name: string): RivuletError {
-  return new RivuletError(
-    "worker-unavailable",
-    `rivulet-share-worker.js is from another version than the page, and has no "${name}" call. Deploy both together.`,
-  );
 }

@@ -3,8 +3,8 @@ import type { FileSpan } from "../format/file-stream.ts";
 import type { SelectedFile } from "./selected-files.ts";
 
 /*
- * The messages between a page and its `rivulet-share-worker.js`. Neither side validates them. The two may be of different
- * releases, so names and fields must stay; the worker responds to an unknown call with an error.
+ * The messages between a page and its `rivulet-share-worker.js`. Neither side validates them. Each call also has the page's
+ * `version`, and both sides refuse another release.
  */
 
 /** The worker's methods. `share` is the id of a share that `claim` has opened. */
@@ -55,7 +55,7 @@ export type ToShareWorker =
 
 export type FromShareWorker =
   /** Sent once, when the worker has started. */
-  | { readonly ready: true; readonly version?: string }
+  | { readonly ready: true; readonly version: string }
   /** A partial result, which precedes `answer`. */
   | { readonly id: number; readonly part: unknown }
   | { readonly id: number; readonly answer: unknown }

@@ -143,8 +143,7 @@ export class CodeConnection {
 
   #welcome(): void {
     if (!this.#hasCodes) {
-      const why = "it is of release 0.2.0 or earlier, or has them turned off";
-      const message = `The signaling server ${this.#url} has no short codes: ${why}. Use the link instead.`;
+      const message = `The signaling server ${this.#url} has short codes turned off. Use the link instead.`;
       return this.close(new RivuletError("codes-unavailable", message));
     }
     const unsent = this.#unsent ?? [];

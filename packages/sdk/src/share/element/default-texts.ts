@@ -200,6 +200,9 @@ export const DEFAULT_TEXTS = {
   "error.signaling-down": "No one new can connect until it is back. Check your internet connection.",
   "error.signaling-refused.title": "This site's server refused the connection",
   "error.signaling-refused": "Reload the page. If that does not help, tell the site's owner.",
+  "error.signaling-version.title": "This page and its server use different versions",
+  "error.signaling-version":
+    "Reload the page to update it. If that does not help, ask the site's owner to update both.",
   "error.connection-failed.title": "The other side is online, but cannot be reached",
   "error.connection-failed":
     "A firewall or router blocks the connection. Try another network, such as your home Wi-Fi, or turn off your VPN.",
@@ -207,7 +210,7 @@ export const DEFAULT_TEXTS = {
   "error.peer-untrusted":
     "The other side could not prove that it has this link and these files. If nothing arrives, ask for a new link.",
   "error.protocol-version.title": "The other side uses another version",
-  "error.protocol-version": "Both of you should reload the page.",
+  "error.protocol-version": "Both of you should reload the page to update it. In a terminal, update Rivulet.",
   "error.worker-unavailable.title": "Part of this page did not load",
   "error.worker-unavailable": "Check your connection and reload the page.",
   "error.share-open-elsewhere.title": "Open in another tab",

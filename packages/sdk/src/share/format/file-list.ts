@@ -10,7 +10,7 @@ import { FileStream, type Modes, type SharedFile } from "./file-stream.ts";
  *
  * Each file is its path, its size in bytes and, optionally, when it was last changed. "folders" has the paths of empty folders
  * and "executable" the indexes of programs in "files". "modes" has, for each octal mode, the indexes of files and the paths of
- * folders. All three are left out when empty, and ignored by older versions.
+ * folders. All three are left out when empty.
  */
 const VERSION = 1;
 export const MAX_SHARED_FILES = 100_000;

@@ -208,7 +208,7 @@ function malformed(what: string): RivuletError {
 
 /*
  * Files that changed or disappeared at the sender after it listed them. They are signed, stored and sent like hashes, with
- * this number as their first piece. No share has that many pieces, so older versions ignore them. Each hash is replaced by
+ * this number as their first piece. No share has that many pieces. Each hash is replaced by
  *
  *   index of the file in the list (4) | reason (1): 1 changed, 2 cannot be read | zeros (27)
  */
@@ -226,7 +226,7 @@ export function writeLostFiles(files: readonly number[], reason: LossReason): Ui
   return bytes;
 }
 
-/** The reasons by the files' indexes. A reason of a later version counts as `changed`. */
+/** The reasons by the files' indexes. An unknown reason counts as `changed`. */
 export function readLostFiles(bytes: Uint8Array): Map<number, LossReason> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const lostFiles = new Map<number, LossReason>();

@@ -40,7 +40,7 @@ export class FileSource extends WatchedFiles implements ShareSource {
   readonly leftOut: readonly RivuletError[];
   readonly #listed: readonly FileToShare[];
   readonly #handles: OpenFiles<FileHandle>;
-  /** Pieces that contain several files. If one of the files changes, the piece can still be sent, also to 0.2.0. */
+  /** Pieces that contain several files. If one of the files changes, the piece can still be sent. */
   readonly #kept = new Map<number, Uint8Array>();
   #keptBytes = 0;
 

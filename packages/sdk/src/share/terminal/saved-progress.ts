@@ -24,7 +24,7 @@ import { statsOf, writeNew } from "./new-files.ts";
 export interface SavedNames {
   /** The paths of parts, without `.part`, that differ from the paths in the share, by the file's index. */
   readonly renamed: Readonly<Record<number, string>>;
-  /** The paths of files that differ from those of their parts. Releases up to 0.2.0 neither write nor read it. */
+  /** The paths of files that differ from those of their parts. Releases up to 0.2.0 did not write it. */
   readonly final?: Readonly<Record<number, string>>;
   /** All files were complete, and their parts were being renamed. */
   readonly finishing: boolean;

@@ -16,8 +16,8 @@ const MAX_EARLY_PROBLEMS = 16;
 interface PeerFacts {
   /** It has the whole list of files. */
   hasListing(peer: PeerId): boolean;
-  /** It has everything that it can get; undefined for a release without remainders. */
-  isSettled(peer: PeerId): boolean | undefined;
+  /** It has everything that it can get. */
+  isSettled(peer: PeerId): boolean;
 }
 
 /** `complete` of a peer that has all available pieces, but perhaps not the remainders of the others. */
@@ -204,10 +204,9 @@ export class ShareStatus {
     const pieceCount = this.#stream === NO_FILES ? 1 : this.#stream.pieceCount;
     // Without pieces, a peer that has the list has everything.
     if (pieceCount === 0) return Number(this.#peerFacts?.hasListing(peer));
-    const isSettled = this.#peerFacts?.isSettled(peer);
-    if (isSettled || pieces >= pieceCount) return 1;
+    if (this.#peerFacts?.isSettled(peer) || pieces >= pieceCount) return 1;
     const fraction = pieces / Math.max(1, pieceCount - this.unreadable.size);
-    return fraction < 1 ? fraction : isSettled === undefined ? 1 : ALMOST_COMPLETE;
+    return fraction < 1 ? fraction : ALMOST_COMPLETE;
   }
 
   #missingBytes(): number {

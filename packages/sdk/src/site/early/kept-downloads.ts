@@ -41,7 +41,8 @@ export class KeptDownloads {
 
   #takeOver(download: Download): void {
     if (!this.#leading) return;
-    void Promise.resolve(this.#leading.takeOver?.(download))
+    void this.#leading
+      .takeOver(download)
       .catch(() => undefined)
       .then(() => download.close());
   }

@@ -8,7 +8,7 @@ import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import type { LargeFileReply, Named } from "../service-worker/messages.ts";
 import { callServiceWorker } from "../service-worker-call.ts";
 
-/** Service Workers of earlier releases do not reply. */
+/** A Service Worker that is busy or has died does not reply. */
 const REPLY_TIMEOUT_MS = second / 10;
 
 /** The files that the tag of `rivulet-early.js` names. That script leaves all other requests and elements alone. */

@@ -1,20 +1,23 @@
 import type { LeaderTab } from "../../page/tabs/leader-tab.ts";
+import { SHARED } from "../../platform/page-shared.ts";
 import type { ServiceWorkerClient } from "../service-worker-client.ts";
 import type { Download } from "./download.ts";
 
-/* How `rivulet-site.js` reaches `rivulet-early.js`. They may be of different releases: names and members must stay,
- * also those of `Download`. */
+/* How `rivulet-site.js` reaches `rivulet-early.js`. */
 
-export const EARLY_SCRIPT: unique symbol = Symbol.for("rivulet.early");
+export const EARLY_SCRIPT: unique symbol = Symbol.for(`${SHARED}early`);
 
 /** A tab whose engine runs. */
-export interface Leading {
+export interface LeadingTab {
   readonly tab: Pick<LeaderTab, "engine" | "report">;
   readonly worker: Pick<ServiceWorkerClient, "isControlled" | "cached">;
   /** The size limit of the store. */
   readonly storeBytes: number;
-  /** See takeover.ts, which only a page with an engine needs. The early script of 0.5.0 has its own, and that site script none. */
-  readonly takeOver?: (download: Download) => Promise<void>;
+}
+
+export interface Leading extends LeadingTab {
+  /** See takeover.ts, which only a page with an engine needs. */
+  readonly takeOver: (download: Download) => Promise<void>;
 }
 
 export interface EarlyScript {

@@ -22,7 +22,7 @@ import { sleep } from "../../platform/timers.ts";
 import { compareResponse } from "../response-match.ts";
 import type { Download } from "./download.ts";
 import { noteBypass } from "./large-files.ts";
-import type { Leading } from "./link.ts";
+import type { LeadingTab } from "./link.ts";
 import { type Listed, listedFileOf } from "./listed-download.ts";
 
 const CHECK_EVERY_MS = second / 10;
@@ -38,7 +38,7 @@ const MAX_ADOPTING = 8;
  * If the origin can resume the response by ranges, it is cancelled as soon as peers have all of the rest. A compressed one cannot
  * be resumed: peers send the file from its end, and the response is cancelled where the two meet.
  */
-export async function takeOver(download: Download, leading: Leading): Promise<void> {
+export async function takeOver(download: Download, leading: LeadingTab): Promise<void> {
   const { engine } = leading.tab;
   await engine.lookUp(download.request.url);
   const listed = await listedFileOf(download, engine.catalogue());
@@ -48,13 +48,13 @@ export async function takeOver(download: Download, leading: Leading): Promise<vo
 class Takeover {
   readonly #download: Download;
   readonly #listed: Listed;
-  readonly #leading: Leading;
+  readonly #leading: LeadingTab;
   /** For a Range header, so none is sent. */
   readonly #needsPreflight: boolean;
   readonly #isResumable: boolean;
   #verifier: PieceVerifier;
 
-  constructor(download: Download, listed: Listed, leading: Leading) {
+  constructor(download: Download, listed: Listed, leading: LeadingTab) {
     const { head } = download;
     this.#download = download;
     this.#listed = listed;
@@ -178,7 +178,7 @@ class Takeover {
   }
 
   /** Reports what the origin has sent. */
-  #count(tab: Leading["tab"]): void {
+  #count(tab: LeadingTab["tab"]): void {
     const { request, head, receivedBytes } = this.#download;
     const encodedShare = Number(head.headers.get("content-length")) / this.#listed.sizeBytes || 1;
     const cancelledAt = [Math.round(receivedBytes * encodedShare), receivedBytes] as const;

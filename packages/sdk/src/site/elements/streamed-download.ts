@@ -2,7 +2,7 @@ import { second } from "../../base/time.ts";
 import { warnInConsole } from "../../platform/console.ts";
 import type { DownloadLink, DownloadReport, ToServiceWorker } from "../service-worker/messages.ts";
 
-/** Service Workers of earlier releases do not reply to `download`. */
+/** A Service Worker that is busy or has died does not reply. */
 const REPLY_TIMEOUT_MS = second;
 
 /** The browser may not have taken a small file's response from its frame when the Service Worker has sent all of it. */

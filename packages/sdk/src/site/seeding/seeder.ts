@@ -80,8 +80,7 @@ export class Seeder {
         if (!file.isPersonal) void this.#parts.engine.adopt(file.listedUrl, load.bytes, load.offset);
         return;
       default:
-        // One of a later release.
-        return void (load satisfies never);
+        return load satisfies never;
     }
   }
 

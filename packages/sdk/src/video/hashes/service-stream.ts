@@ -479,7 +479,7 @@ export class ServiceStream implements StreamHashes {
   }
 
   #find(segment: PlayedSegment): FileHashes | undefined {
-    // A service of 0.5.0 does not say of which round its hashes are.
+    // Hashes without a sequence number may be those of an earlier round.
     if (this.#playhead.isReused(segment) && !this.#lists.hasSequences(segment.pattern)) return undefined;
     return this.#segments.find(this.#names.listedAs(segment, this.#stream.isLive), segment.sequence);
   }

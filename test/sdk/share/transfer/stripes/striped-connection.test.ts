@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
-import { CAN_STRIPE } from "#sdk/protocol/capabilities.ts";
 import { decodeFrame, encodeFrame } from "#sdk/protocol/frame.ts";
-import { isShareMessage, writeShareMessage } from "#sdk/share/format/messages.ts";
+import { writeShareMessage } from "#sdk/share/format/messages.ts";
 import { fullTest } from "#test/support/full.ts";
 import {
   hello,
@@ -71,12 +70,6 @@ for (const [name, path] of Object.entries({
     assert.ok(stage.run(10) > 1);
     assert.equal(stage.dialled.length, 0);
   });
-
-test("a sender that announced no capability gets no stripe message", (t) => {
-  const stage = new StripeStage(t, lossy(), "sender");
-  assert.ok(stage.run(10) > 1);
-  assert.equal(stage.receiver.first.sent.some(isShareMessage), false);
-});
 
 test("a sender at its upload limit accepts no stripe, and is asked less and less often", (t) => {
   const stage = new StripeStage(t, lossy({ rttMs: 100 }));
@@ -177,7 +170,7 @@ test("a peer gets five stripes, all peers together fifteen, and new ones only sl
   const stage = new StripeStage(t, lossy({ loss: 0, rttMs: 200 }));
   const peers = Array.from({ length: 4 }, () => stage.addSender());
   const counts = peers.map((peer) => {
-    deliver(peer.first, hello(CAN_STRIPE));
+    deliver(peer.first, hello());
     for (let stripe = 0; stripe < 50; stripe++) offer(peer, stripe);
     return stage.accepted.length;
   });
@@ -191,13 +184,6 @@ test("a peer gets five stripes, all peers together fifteen, and new ones only sl
   assert.equal(stage.accepted.length, 15, "a number is used once");
   for (let stripe = 51; stripe < 60; stripe++) offer(last, stripe);
   assert.equal(stage.accepted.length, 17);
-});
-
-test("a peer that offers a stripe without having announced the capability is disconnected", (t) => {
-  const stage = new StripeStage(t, lossy(), "receiver");
-  stage.run(0.1);
-  offer(stage.sender, 0);
-  assert.deepEqual([stage.sender.log, stage.accepted.length], [["closed"], 0]);
 });
 
 test("a peer that sends other frames on a stripe is disconnected", (t) => {

@@ -1,4 +1,5 @@
 import { RivuletError } from "../../../base/errors.ts";
+import { isVersionRefusal } from "../../../platform/tracker/connection.ts";
 import { isTextKey, type Translate } from "../texts.ts";
 import type { Trouble } from "./trouble-list.ts";
 
@@ -20,6 +21,8 @@ export function troubleOf(text: Translate, cause: unknown): Trouble {
   const code = error instanceof RivuletError ? error.code : "unknown";
   if (code !== "aborted" && !logged.has(error)) console.warn(`[rivulet] ${error.message}`);
   logged.add(error);
+  if (error instanceof RivuletError && isVersionRefusal(error))
+    return { ...troubleNamed(text, "signaling-version"), code };
   // Piece numbers mean nothing to users.
   return troubleNamed(text, code, { message: error.message.replace(/\bPiece \d+\b/g, "A part of a file") });
 }
