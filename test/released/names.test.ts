@@ -33,7 +33,7 @@ test("the packages have the released scripts and commands", () => {
   }
 });
 
-/** 0.3.0 only declared it, and so does the API report. */
+/** The reference says so. */
 const NEVER_RAISED = ["range-not-satisfiable"];
 
 // Types are gone from what was built, so a code that is only declared does not count.
