@@ -18,6 +18,7 @@ import type { Terminal } from "./command.ts";
 import { hashDecoded, withDecodedFiles } from "./decoded-files.ts";
 import { hashResource } from "./file-hashes.ts";
 import type { HashCache } from "./hash-cache.ts";
+import { deniedAmong } from "./htaccess/access-rules.ts";
 import { type PartFile, splitManifest, splitRoutes } from "./manifest-split.ts";
 import { startProgress } from "./progress.ts";
 import { findRoutes, type Scans, type SiteRoutes } from "./routes/route-table.ts";
@@ -31,6 +32,8 @@ export interface PublishedFolder {
   readonly exclude?: readonly string[];
   /** Globs of files to list although sites do not usually publish them. */
   readonly include?: readonly string[];
+  /** Lists files although an `.htaccess` denies access to them. */
+  readonly ignoresHtaccess?: boolean | undefined;
 }
 
 export interface BuildOptions extends PublishedFolder {
@@ -38,6 +41,8 @@ export interface BuildOptions extends PublishedFolder {
   readonly omit?: string | readonly string[] | undefined;
   /** The `identity` of a file to leave out, see listed-file.ts. */
   readonly omitIdentity?: string | undefined;
+  /** If set, no other paths are listed. */
+  readonly paths?: ReadonlySet<string>;
   /** With more files than this, the manifest is split. By default it never is. */
   readonly splitAbove?: number | undefined;
   /** Parts are published with the manifest, so the route table goes there, where a visitor without peers never loads it. */
@@ -84,6 +89,8 @@ export interface BuiltManifest extends BuildPlan, Pick<SiteRoutes, "nextPageByte
   readonly skippedLinks: number;
   /** The files and folders that were left out because sites do not usually publish them, sorted. */
   readonly privateNames: readonly string[];
+  /** The files that were left out because an `.htaccess` denies access to them. */
+  readonly deniedNames: readonly string[];
 }
 
 type BuildLimits = typeof DEFAULT_LIMITS;
@@ -104,7 +111,7 @@ const DEFAULT_LIMITS = {
 export async function buildManifest(options: BuildOptions): Promise<BuiltManifest> {
   const { base, cache, uploads, splitAbove = Number.POSITIVE_INFINITY } = options;
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
-  const { files: found, skippedLinks, privateNames } = await listPublished(options);
+  const { files: found, ...omitted } = await listPublished(options);
   // Before hashing, so that nobody waits an hour for an error.
   const fitting = withDecodedFiles(found.filter((file) => fits(file, limits, uploads)));
   const isSplit = fitting.length > splitAbove;
@@ -143,8 +150,7 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
     pieces: piecesOf(files),
     hashedFiles: hashed.size,
     newestMs: files.reduce((newest, { changedMs }) => Math.max(newest, changedMs), 0),
-    skippedLinks,
-    privateNames,
+    ...omitted,
   };
 }
 
@@ -163,7 +169,7 @@ export async function listFolder(
   return { ...(await listFiles({ ...options, include, pace: new DiskPace() })), include };
 }
 
-async function listPublished({ omitIdentity, uploads, ...options }: BuildOptions) {
+async function listPublished({ omitIdentity, uploads, paths, ...options }: BuildOptions) {
   const listing = await listFolder({ ...options, consult: isPlaylist, skipVanished: uploads !== undefined });
   const { include } = listing;
   const listed = listing.files.filter(
@@ -173,8 +179,11 @@ async function listPublished({ omitIdentity, uploads, ...options }: BuildOptions
   const hasPlaylists = all.some(({ name }) => isPlaylist(name));
   const named = hasPlaylists ? await new Playlists(options.base).read(all) : undefined;
   const keys = new Set(listed.filter(({ path, name }) => named?.isKey(path) && !include.has(name)));
+  const wanted = listed.filter((file) => !keys.has(file) && (paths?.has(file.path) ?? true));
+  const denied = deniedAmong(wanted, options);
   return {
-    files: keys.size === 0 ? listed : listed.filter((file) => !keys.has(file)),
+    files: wanted.filter((file) => !denied.has(file)),
+    deniedNames: Array.from(denied, ({ name }) => name),
     skippedLinks: listing.skippedLinks,
     privateNames: [...listing.hiddenNames, ...Array.from(keys, ({ name }) => name)].sort(),
   };

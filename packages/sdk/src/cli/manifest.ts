@@ -24,6 +24,7 @@ const ARGUMENTS = {
   "exclude GLOB...": `exclude matching files, relative to DIR: * and ? match within a name, ** across folders, and a glob
     without / matches a name in any folder; repeatable`,
   "include GLOB...": "override a default exclusion; repeatable",
+  "no-htaccess": "also list files to which an .htaccess denies access",
   split: `write an index to FILE and its parts to rivulet-parts/ beside it, so that a page loads only
     the parts that it needs; for thousands of files`,
   "no-cache": "hash every file, and neither read nor write the cache in ~/.cache/rivulet",
@@ -52,7 +53,8 @@ It also records which files each page loads, for prefetching: in rivulet-parts/ 
 ${describeOptions(ARGUMENTS)}
 
 Excluded by default: dotfiles (except .well-known), keys (including those that playlists reference), backups, logs,
-server-side code and configuration, source maps, and symbolic links that point outside DIR.
+server-side code and configuration, source maps, symbolic links that point outside DIR, and files to which
+an .htaccess denies access.
 
 With --watch, a segment is listed as soon as an HLS playlist references it, and any other file (MPEG-DASH) when it has
 not been written to for half a second. Playlists, keys, *.tmp, growing files and files over 256 MiB are never listed:
@@ -75,7 +77,12 @@ they come from the origin. A restart resumes the stream of the existing manifest
     if (!directory) throw badOption("Missing folder: rivulet manifest DIR.");
     const base = values.base === undefined ? undefined : parseBase(values.base);
     const keep = values.keep === undefined ? undefined : parseKeep(values.keep, values.watch === true);
-    const folder = { directory, base, ...globsBelow(directory, values) };
+    const folder = {
+      directory,
+      base,
+      ignoresHtaccess: values["no-htaccess"],
+      ...globsBelow(directory, values),
+    };
     if (values.watch) {
       const other = (["watch-uploads", "split", "no-cache"] as const).find((name) => values[name]);
       if (other) throw badOption(`--watch is for live streams, and cannot be combined with --${other}.`);

@@ -56,6 +56,10 @@ test("--watch-uploads keeps an ordinary manifest up to date until it is stopped"
   );
   rmSync(join(folder, "a.jpg"));
   await watcher.said(/^1 file.*\n0 file/m);
+  writeFileSync(join(folder, ".htaccess"), "Require all denied");
+  writeFileSync(join(folder, "b.jpg"), "b");
+  await watcher.said(/denies access: b\.jpg/);
+  assert.doesNotMatch(readFileSync(join(folder, "rivulet.json"), "utf8"), /b\.jpg/);
   assert.equal((await watcher.stop("SIGTERM")).status, 0);
 });
 

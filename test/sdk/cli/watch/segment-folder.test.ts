@@ -127,6 +127,14 @@ test("playlists, keys, drafts, hidden files, empty files and the manifest are ne
   assert.deepEqual((await live.settle()).sort(), ["a.ts", "note.vtt"]);
 });
 
+test("segments leave the manifest when an .htaccess denies them, which is reported", async (context) => {
+  const live = stage(context, { files: { "0.ts": segment(0), "index.m3u8": playlist(["0.ts"]) } });
+  assert.deepEqual(await live.look(), ["0.ts"]);
+  live.put(".htaccess", "Require valid-user");
+  assert.deepEqual(await live.look(), []);
+  assert.match(live.reported.join(), /denies access: 0\.ts; --no-htaccess/);
+});
+
 test("files that left the playlist stay listed for one more window, unless they are deleted", async (context) => {
   const live = stage(context, { files: { "index.m3u8": playlist([]) } });
   for (let index = 0; index < 8; index++) {

@@ -5,6 +5,7 @@ import { second } from "../../base/time.ts";
 import { isVanished } from "../../platform/node/list-files.ts";
 import type { Terminal } from "../command.ts";
 import type { HashCache } from "../hash-cache.ts";
+import { deniedNote } from "../htaccess/access-rules.ts";
 import { type BuildOptions, buildManifest, type Uploads } from "../manifest-builder.ts";
 import { saveManifest } from "../manifest-files.ts";
 import { printLines } from "../output.ts";
@@ -38,7 +39,7 @@ export async function watchUploads(options: WatchOptions, { stderr }: Terminal):
   const update = async (): Promise<number> => {
     const known = problems;
     problems = new Set();
-    const warn = ({ message }: Error) => {
+    const warn = ({ message }: Pick<Error, "message">) => {
       if (!known.has(message)) printLines(stderr, [message]);
       problems.add(message);
     };
@@ -53,6 +54,7 @@ export async function watchUploads(options: WatchOptions, { stderr }: Terminal):
         scanMs = performance.now() - startMs;
       };
       const built = await buildManifest({ ...options, uploads, onPlan, progress: !hasWritten && stderr });
+      if (built.deniedNames.length > 0) warn({ message: deniedNote(built.deniedNames) });
       // After a restart, the existing manifest must not lose the files that have yet to prove complete.
       const isEarly = !hasWritten && tracker.waiting > 0 && startMs < firstScanEndMs + QUIET_MS;
       firstScanEndMs = Math.min(firstScanEndMs, performance.now());

@@ -9,6 +9,7 @@ import { isVanished } from "../../platform/node/list-files.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { type Inclusion, isPrivateName, parseInclusion } from "../../platform/node/published-names.ts";
 import { hashResource } from "../file-hashes.ts";
+import { deniedAmong, deniedNote } from "../htaccess/access-rules.ts";
 import type { PublishedFolder } from "../manifest-builder.ts";
 import { ChainFolder, isChainFile } from "./chain-folder.ts";
 import { type Candidate, chooseSegments, type ListLimits } from "./choose-segments.ts";
@@ -117,8 +118,14 @@ export class SegmentFolder {
       (file) => this.#manifest.standing(file) === "changed" && names.awaitsName(file.path),
     );
     // Once a part has left the playlists, players request its segment.
-    const candidates = files
-      .flatMap((file) => this.#candidate(file, names, nowMs) ?? [])
+    const segments = files.flatMap((file) => this.#candidate(file, names, nowMs) ?? []);
+    const denied = deniedAmong(
+      segments.map(({ file }) => file),
+      this.#options,
+    );
+    if (denied.size > 0) this.#warn("denied", deniedNote(Array.from(denied, ({ name }) => name)));
+    const candidates = segments
+      .filter(({ file }) => !denied.has(file))
       .filter(({ file, isPast, isInit }) => !(isPast && !isInit && (isReused || this.#parts.has(file.path))));
     this.#parts = names.parts;
     const { chosen, reached } = chooseSegments(candidates, this.#maxNamed, this.#limits);
