@@ -11,6 +11,7 @@ export const FOLDER = "docs/reference";
 /** The titles of the pages in that folder that are written by hand. */
 const WRITTEN = {
   "cli-output": "Output of `rivulet`",
+  "listed-files": "Which files are listed",
   "data-rivulet": "The attribute `data-rivulet`",
   "page-behaviour": "What a page requests and keeps",
   "manifest-service": "Limits of the manifest service",

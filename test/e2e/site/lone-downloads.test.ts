@@ -59,7 +59,11 @@ for (const [name, hosts] of casesOf(SETUPS))
         </script>`,
       ],
     ]);
-    const site = await openPreparedSite(t, Object.fromEntries(files), { hasCdn, browser: firefox?.browser });
+    const site = await openPreparedSite(t, Object.fromEntries(files), {
+      hasCdn,
+      browser: firefox?.browser,
+      flags: ["--include", "*.zip"],
+    });
     const { log, url } = site.origin;
     const profile = firefox?.browser.defaultBrowserContext() ?? site.profile;
 

@@ -57,7 +57,7 @@ for (const [browser, hosts] of casesOf(SETUPS))
     const site = await openPreparedSite(
       t,
       { ...Object.fromEntries(files), "empty.html": HEAD },
-      { hasCdn, browser: firefox?.browser },
+      { hasCdn, browser: firefox?.browser, flags: ["--include", "*.html"] },
     );
     const { log, faults } = site.origin;
     const profile = firefox?.browser.defaultBrowserContext() ?? site.profile;

@@ -18,11 +18,15 @@ const anchors = (deployment: number) =>
 
 test("visitors of two deployments, who run no engine, share the large file that both load", async (t) => {
   const loader = `fetch("tour.glb").then((response) => response.blob()).then(({ size }) => (window.size = size))`;
-  const site = await openPreparedSite(t, {
-    "index.html": `${HEAD}<script>${loader}</script>`,
-    "tour.glb": bytesOf(LARGE_BYTES),
-    ...Object.fromEntries(anchors(1)),
-  });
+  const site = await openPreparedSite(
+    t,
+    {
+      "index.html": `${HEAD}<script>${loader}</script>`,
+      "tour.glb": bytesOf(LARGE_BYTES),
+      ...Object.fromEntries(anchors(1)),
+    },
+    { flags: ["--include", "*.bin"] },
+  );
   const holder = await site.visit("/index.html", site.profile);
   t.after(() => holder.close().catch(() => undefined));
   await waitFor(() => holder.evaluate("window.size"));

@@ -47,7 +47,7 @@ for (const host of ["CDN/", ""])
 
 test("a CDN's large file that a page fetches later comes from a peer through the Service Worker", async (t) => {
   const files = { "index.html": `${HEAD}<script>${LOADERS}</script>`, "empty.html": HEAD, "a.data": DATA };
-  const site = await openPreparedSite(t, files, { hasCdn: true });
+  const site = await openPreparedSite(t, files, { hasCdn: true, flags: ["--include", "a.data"] });
   const requests = requestsOfTv(site.origin);
   await site.holder(["/a.data"]);
   const tv = await site.visit("/index.html", await tvContext(t));

@@ -32,7 +32,8 @@ const prepared = new Map<string, Promise<ReadonlyMap<string, Buffer>>>();
 function prepare(t: TestContext, args: readonly string[], more: SiteOptions["files"]) {
   const run = async () => {
     const folder = plant(t, { ...SOURCES, ...more });
-    const call = ["prepare", folder, "--signal", SIGNAL, "--no-cache", ...args];
+    // Tests name further files by editing the prepared pages.
+    const call = ["prepare", folder, "--signal", SIGNAL, "--no-cache", "--list-unnamed", ...args];
     assert.equal((await runCli(call)).status, 0);
     return new Map(filesIn(folder).map((name) => [`/${name}`, readFileSync(join(folder, name))]));
   };

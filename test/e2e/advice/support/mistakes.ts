@@ -236,6 +236,14 @@ export const MISTAKES: readonly Mistake[] = [
     check: false,
   },
   {
+    name: "a large file that the manifest leaves out",
+    html: RIVULET.replace("data-signal", 'data-manifest="/rivulet.json" data-signal') + GAME,
+    hasGame: "left out",
+    says: /No manifest has hashes for SITE\/game.data.* `--include \.\/game\.data`/,
+    cause: "file-unlisted",
+    check: false,
+  },
+  {
     name: "an unknown header on the request for a large file",
     html:
       RIVULET.replace("data-signal", 'data-manifest="/rivulet.json" data-signal') +

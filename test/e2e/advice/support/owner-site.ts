@@ -65,7 +65,7 @@ export interface Setup {
   readonly host?: string;
   readonly isOneBrowser?: boolean;
   /** The site has the large file `game.data`, and no video. */
-  readonly hasGame?: boolean | "listed";
+  readonly hasGame?: boolean | "listed" | "left out";
   /** Earlier viewers have had the server download segments, and saved nothing. */
   readonly isBudgetSpent?: boolean;
   readonly policy?: object;
@@ -116,6 +116,8 @@ export async function openSite(t: TestContext, shared: { browser: Browser; video
   const html = `<!doctype html><meta charset="utf-8">${csp}<link rel="icon" href="data:,">${setup.html ?? GUIDE}`;
   writeFileSync(join(folder, "index.html"), local(html).replaceAll("SIGNAL", server.url));
   if (setup.hasGame) writeFileSync(join(folder, "game.data"), randomBytes(5e6));
+  if (setup.hasGame === "left out")
+    await runCli(["manifest", folder, "--out", join(folder, "rivulet.json"), "--exclude", "game.data"]);
   if (setup.hasGame === "listed") await runCli(["manifest", folder, "--out", join(folder, "rivulet.json")]);
   if (setup.isBudgetSpent) await spendBudget(t, httpUrl(server, "/segments"), cdn);
   if (setup.isServerStopped) await server.close();

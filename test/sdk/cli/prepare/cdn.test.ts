@@ -88,7 +88,7 @@ test("a video under another path than the folder's is not promised, and --base n
 
 test("a next page saves on a CDN only if that is given, and only with crossorigin", async (t) => {
   const folder = site(t, {
-    "index.html": page(""),
+    "index.html": page('<a href="next.html">'),
     "next.html": page(`<img crossorigin src="${CDN}a.jpg"><img src="${CDN}b.jpg">`),
     "a.jpg": 70_000,
     "b.jpg": 20_000,
@@ -117,7 +117,8 @@ test("metadata, links and a third party's file of the same name cause no note", 
     "index.html":
       page(`<meta property="og:video" content="${film}"><link rel="canonical" href="https://www.example/index.html">
       <link rel="icon" href="https://www.example/a.jpg"><script type="application/ld+json">{"contentUrl":"${film}"}</script>
-      <a href="${film}">x</a><video data-rivulet="film.mp4"></video><script src="https://stats.example/js/script.js"></script>`),
+      <a href="${film}">x</a><a href="next.html">x</a>
+      <video data-rivulet="film.mp4"></video><script src="https://stats.example/js/script.js"></script>`),
     "next.html": page('<script src="script.js"></script><img src="a.jpg">'),
     "script.js": "",
     "a.jpg": 70_000,

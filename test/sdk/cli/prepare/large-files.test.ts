@@ -77,17 +77,22 @@ test("the tag is deferred if only modules load the file", async (t) => {
 });
 
 fullTest(
-  "data that nothing names belongs to the pages above it, and many files become their folder",
+  "included data that nothing names belongs to the pages above it, and many files become their folder",
   async (t) => {
     const models = Array.from({ length: 9 }, (_, at) => [`viewer/models/${at}.glb`, LARGE]);
     const script = "<script>load(location.hash)</script>";
-    const { filesOf } = await prepared(t, {
-      ...Object.fromEntries(models),
-      "viewer/index.html": page(script),
-      "viewer/setup.zip": LARGE,
-      "viewer/text.html": page(""),
-      "blog/index.html": page(script),
-    });
+    const { filesOf } = await prepared(
+      t,
+      {
+        ...Object.fromEntries(models),
+        "viewer/index.html": page(script),
+        "viewer/setup.zip": LARGE,
+        "viewer/text.html": page(""),
+        "blog/index.html": page(script),
+      },
+      "--include",
+      "viewer/",
+    );
     assert.deepEqual(["viewer/index.html", "viewer/text.html", "blog/index.html"].map(filesOf), [
       "/viewer/models/",
       undefined,

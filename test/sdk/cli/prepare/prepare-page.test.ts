@@ -12,7 +12,7 @@ const SETUP: SiteSetup = {
   root: "/",
   attributes: new Map([["data-signal", "wss://signal.example"]]),
   ownWorkers: [],
-  isListed: (path) => SETUP.sizes.has(path),
+  isListed: (path) => SETUP.sizes.has(path) || path.endsWith(".html"),
   minImageBytes: 100,
   minLinkBytes: 100,
   sizes: new Map(

@@ -9,7 +9,8 @@ import { parseManifest } from "#sdk/content/manifest.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
 import { filesIn, plant, runCli } from "../../../support/cli/run-cli.ts";
 
-const PAGE = '<!doctype html><title>x</title><img src="/a.jpg">';
+const LINK = '<a href="/docs/b.htm">b</a>';
+const PAGE = `<!doctype html><title>x</title><img src="/a.jpg">${LINK}`;
 const SITE = { "index.html": PAGE, "docs/b.htm": PAGE, "a.jpg": Buffer.alloc(70_000) };
 
 const prepare = (folder: string, ...more: string[]) =>
@@ -215,7 +216,7 @@ test("--remove changes nothing while a page needs the scripts", async (t) => {
 });
 
 test("the summary says what a next page can save, or why that is nothing", async (t) => {
-  const site = { ...SITE, "index.html": "<title>x</title>" };
+  const site = { ...SITE, "index.html": `<title>x</title>${LINK}` };
   assert.match((await prepare(plant(t, site))).stdout, /Saves +up to 70.0 kB on a next page/);
   assert.match((await prepare(plant(t, SITE))).stdout, /Saves +nothing on a next page/);
   assert.match(
@@ -225,7 +226,7 @@ test("the summary says what a next page can save, or why that is nothing", async
 });
 
 test("a data: URL is not searched for the paths of files", async (t) => {
-  const site = { ...SITE, "index.html": "<head>", "docs/b.htm": '<head><img src="data:,/a.jpg">' };
+  const site = { ...SITE, "index.html": `<head>${LINK}`, "docs/b.htm": '<head><img src="data:,/a.jpg">' };
   assert.match((await prepare(plant(t, site))).stdout, /Saves +nothing on a next page/);
 });
 
@@ -234,9 +235,9 @@ fullTest("a site of thousands of files gets a split manifest, unless it asks for
     t,
     Object.fromEntries(Array.from({ length: 3001 }, (_, index) => [`${index}.png`, ""])),
   );
-  assert.match((await prepare(folder)).stderr, /no HTML pages/);
+  assert.match((await prepare(folder, "--list-unnamed")).stderr, /no HTML pages/);
   assert.ok((parseManifest(read(folder, "rivulet.json")).parts?.length ?? 0) > 1);
-  await prepare(folder, "--no-split");
+  await prepare(folder, "--list-unnamed", "--no-split");
   assert.equal(parseManifest(read(folder, "rivulet.json")).resources.length, 3001);
 });
 

@@ -52,7 +52,7 @@ export class LargeFiles {
   /** By the name of a script: the absolute URLs of large files in it, and in the scripts that it names. */
   readonly #absoluteUrls = new Map<string, Set<string>>();
   readonly #byPath: ReadonlyMap<string, ListedFile>;
-  /** Data that nothing names: a script computes its URL. */
+  /** Data that no page or script names, such as what `--include` has added: a script computes its URL. */
   #unnamed: readonly ListedFile[] = [];
 
   private constructor(large: readonly ListedFile[]) {
@@ -60,11 +60,14 @@ export class LargeFiles {
     for (const file of large) add(this.#loaded, basename(file.path), [file]);
   }
 
-  static async find(files: readonly ListedFile[]): Promise<LargeFiles> {
-    const paths = new Set(files.map(({ path }) => path));
+  /** `listed`: the paths in the manifest. A tag must reveal no others. */
+  static async find(files: readonly ListedFile[], listed: ReadonlySet<string>): Promise<LargeFiles> {
     const large = files.filter(
       ({ path, sizeBytes }) =>
-        sizeBytes >= MIN_LARGE_BYTES && !NOT_FETCHED.test(path) && !isCompressedCopy(path, paths),
+        listed.has(path) &&
+        sizeBytes >= MIN_LARGE_BYTES &&
+        !NOT_FETCHED.test(path) &&
+        !isCompressedCopy(path, listed),
     );
     const found = new LargeFiles(large);
     if (large.length > 0) await found.#scan(files, large);

@@ -97,7 +97,7 @@ export function preparePage(page: HtmlPage, path: string, setup: SiteSetup): Pre
   const hasWorker = namesWorker(attributes.get("data-worker")) && !urls.lacksOwnHost;
   const isWorthPrefetching = (url: string, image: Element) =>
     sizeOf(url) >= setup.minImageBytes && (!urls.onOtherHost(url) || isShareable(image));
-  const images = hasWorker ? countImages(page, isWorthPrefetching) : 0;
+  const images = hasWorker && setup.isListed(path) ? countImages(page, isWorthPrefetching) : 0;
   if (images > 0) {
     const named = [urls.urlOf(path).replaceAll(",", "%2C"), attributes.get("data-prefetch")];
     attributes.set("data-prefetch", named.filter(Boolean).join());

@@ -4,9 +4,9 @@ import { forEachConcurrently } from "../../base/concurrency.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { type ListedFile, unreadable } from "../../platform/node/listed-file.ts";
 import { FileChanges } from "../file-changes.ts";
-import { listFolder } from "../manifest-builder.ts";
 import { HtmlPage } from "./html-page.ts";
 import { LargeFiles } from "./large-files.ts";
+import { type ListOptions, listSite, type SiteListing } from "./listed-files.ts";
 import { findOwnServiceWorkers } from "./own-service-worker.ts";
 import { detectRoot, type SiteLocation } from "./page-urls.ts";
 import { Precaches } from "./precache.ts";
@@ -15,13 +15,10 @@ import { writeScripts } from "./scripts.ts";
 import { mirrorsIn } from "./tag-options.ts";
 
 export interface SiteOptions
-  extends Pick<SiteSetup, "root" | "attributes" | "minImageBytes" | "minLinkBytes"> {
+  extends ListOptions,
+    Pick<SiteSetup, "root" | "attributes" | "minImageBytes" | "minLinkBytes"> {
   /** Absolute, with symlinks resolved. */
   readonly directory: string;
-  readonly exclude: readonly string[];
-  readonly include: readonly string[];
-  /** The locations of the manifest and the scripts. */
-  readonly omit: readonly string[];
   /** By name; undefined deletes one. */
   readonly scripts: ReadonlyMap<string, Buffer | undefined>;
   readonly isRemoving: boolean;
@@ -29,6 +26,7 @@ export interface SiteOptions
 }
 
 export interface PreparedSite extends SiteLocation {
+  readonly listing: SiteListing;
   /** Paths that a page loads from a CDN without `crossorigin`. */
   readonly unshared: ReadonlySet<string>;
   readonly precacheNotes: readonly string[];
@@ -46,7 +44,12 @@ const PAGES_AT_ONCE = 8;
 /** Copies the scripts and edits the pages; after an error, no file has changed. */
 export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
   const { directory, scripts } = options;
-  const listing = await listFolder(options);
+  const listing = await listSite({
+    ...options,
+    base: options.root,
+    listsUnnamed: options.listsUnnamed || options.isRemoving,
+  });
+  const listed = new Set(listing.listed.map(({ path }) => path));
   const files = new Map(listing.files.map((file) => [file.path, file]));
   const pageFiles = pagesAmong(listing.files, directory);
   const surveyed = new Map<string, HtmlPage>();
@@ -55,15 +58,15 @@ export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
   const root = options.root ?? detectRoot(surveyed, (path) => files.has(path), mirrors);
   const ownWorkers = await findOwnServiceWorkers(surveyed, files, { root, mirrors });
   // A page's size changes with its marks, and precompressed files bypass peers.
-  const markable = [...files.values()].filter(({ name }) => !isPage(name) && !isPrecompressed(name));
+  const markable = listing.listed.filter(({ name }) => !isPage(name) && !isPrecompressed(name));
   // A precache list names all files.
   const loaders = listing.files.filter(({ path }) => !ownWorkers.some((worker) => worker.path === path));
   const setup: SiteSetup = {
     ...options,
     root,
     ownWorkers,
-    isListed: (path) => files.has(path),
-    largeFiles: options.isRemoving ? undefined : await LargeFiles.find(loaders),
+    isListed: (path) => listed.has(path),
+    largeFiles: options.isRemoving ? undefined : await LargeFiles.find(loaders, listed),
     sizes: new Map(markable.map(({ path, sizeBytes }) => [path, sizeBytes])),
   };
 
@@ -84,7 +87,7 @@ export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
       });
       const precacheNotes = await precaches.update(listing.files, ownWorkers, changes);
       const unshared = new Set(pages.flatMap(({ hosts }) => hosts?.unshared ?? []));
-      return { root, mirrors, unshared, precacheNotes, changedScripts, pages };
+      return { listing, root, mirrors, unshared, precacheNotes, changedScripts, pages };
     },
     join(directory, ORIGINALS_FOLDER),
   );

@@ -1,11 +1,13 @@
 import { formatBytes } from "../../base/bytes.ts";
 import { counted, someOf } from "../../base/names.ts";
 import { decoded } from "../../content/url-path.ts";
+import { deniedNote } from "../htaccess/access-rules.ts";
 import { importLine } from "../import-line.ts";
 import type { BuiltManifest } from "../manifest-builder.ts";
 import { omissions } from "../manifest-report.ts";
 import { type ForeignFile, foreignAmong } from "./file-hosts.ts";
 import type { PreparedSite } from "./prepare-site.ts";
+import { unnamedLines } from "./unnamed-report.ts";
 
 export interface Outcome {
   /** As the user typed it. */
@@ -35,6 +37,7 @@ export function summaryOf(outcome: Outcome, isMarking: boolean): string[] {
       : []),
     `  Scripts   rivulet.js and ${scripts - 1} more`,
     `  Manifest  rivulet.json: ${counted(manifest.files, "file")}, ${formatBytes(manifest.totalBytes)}${parts}`,
+    ...unnamedLines(site.listing.unnamed),
     ...`  Saves     ${savingsOf(outcome)}`.split("\n"),
     "After deploying, test it: rivulet check URL",
   ];
@@ -109,6 +112,7 @@ export function notesOf({ directory, site, manifest }: Outcome): string[] {
     ...missedNotes(site),
     ...foreignNotes(site),
     ...omissions(manifest, directory),
+    ...(site.listing.denied.length > 0 ? [deniedNote(site.listing.denied.map(({ name }) => name))] : []),
     ...site.precacheNotes,
     ...[...new Set(site.pages.flatMap(({ rival }) => rival ?? []))].flatMap((path) =>
       workerNotes(path, site.root),

@@ -3,6 +3,7 @@
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import type { Playback } from "../../client/segments/playback.ts";
+import { decoded } from "../../content/url-path.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import { adviceOfBypass } from "../../protocol/advice/file-advice.ts";
 import {
@@ -112,5 +113,12 @@ export async function inspectFile({
   const isUnlisted = page.waiting
     ? page.waiting.presence.swarms.size > 0 && !mirrors && !ignorePath
     : peer !== "" && (await rivulet.lookUp(file.url)) === undefined;
-  return isUnlisted ? fileUnlisted(url) : undefined;
+  return isUnlisted ? fileUnlisted(url, pathBelow([manifest, ...(mirrors ?? [])], url)) : undefined;
+}
+
+/** Relative to the nearest of the folders that these URLs are in; outside all of them, to its host. */
+function pathBelow(bases: readonly string[], url: string): string {
+  const folders = [...bases.map((base) => new URL(".", new URL(base, document.baseURI))), new URL("/", url)];
+  const lengths = folders.map(({ href }) => (url.startsWith(href) ? href.length : 0));
+  return decoded(url.slice(Math.max(...lengths)));
 }

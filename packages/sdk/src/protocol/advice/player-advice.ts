@@ -83,12 +83,21 @@ export function plainVideo(url = "The video"): Advice {
   };
 }
 
-export function fileUnlisted(url = "a large file"): Advice {
+/** `path`: relative to the folder of the page's manifest, if it has one. */
+export function fileUnlisted(url = "a large file", path?: string): Advice {
+  const command = path
+    ? `If the file is public, run \`rivulet prepare\` with \`--include ${shellWord(`./${path}`)}\``
+    : "Run `rivulet prepare` or `rivulet manifest` on the folder that has this file";
   return {
     cause: "file-unlisted",
     why: `No manifest has hashes for ${url}, so it comes from the origin.`,
-    fix: "Run `rivulet prepare` or `rivulet manifest` on the folder that has this file, and deploy the result. If a CDN serves that folder, add `--cdn URL`.",
+    fix: `${command}, and deploy the result. If a CDN serves the folder, add \`--cdn URL\`.`,
   };
+}
+
+/** What a shell would expand becomes the glob's `?`, so that the command can be pasted into any. */
+function shellWord(glob: string): string {
+  return /^[\w./-]+$/.test(glob) ? glob : `"${glob.replace(/["$`\\!%\p{C}]/gu, "?")}"`;
 }
 
 export function personalRequest(url = "A large file", header?: string): Advice {
