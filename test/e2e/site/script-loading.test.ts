@@ -189,9 +189,9 @@ describe("rivulet.js", () => {
     );
   });
 
-  fullTest("says where it looked for the engine, and names data-engine", async () => {
+  fullTest("says where it looked for its scripts, and names data-engine", async () => {
     serve(cdn, "/js/all.js", built("rivulet.js"));
-    assert.match(await open(tag("", `${cdn.url}/js/all.js`)), /\/js\/rivulet-engine\.js.* data-engine/);
+    assert.match(await open(tag("", `${cdn.url}/js/all.js`)), /\/js\/rivulet-site\.js.* data-engine/);
   });
 
   fullTest("names CORS when the host sends no such headers", async () => {
@@ -251,7 +251,7 @@ describe("rivulet.js", () => {
     assert.equal(await open(tag('data-worker="/rivulet-sw.js"')), "running");
     await waitFor(() => refusalOf("rivulet-sw.js").test(complaints().join()));
     assert.equal(
-      await viewer.page.evaluate("fetch('/a.bin').then((got) => got.blob()).then(({ size }) => size)"),
+      await viewer.page.evaluate("fetch('/assets/a.bin').then((got) => got.blob()).then(({ size }) => size)"),
       100_000,
     );
   });
@@ -274,9 +274,10 @@ describe("rivulet.js", () => {
   fullTest("leaves it to share() to refuse a worker of another release", async () => {
     serve(stage.origin, "/worker.js", other("rivulet-share-worker.js"));
     await open(tag());
-    const outcome = await viewer.page.evaluate(`import("/sdk/share.js")
-      .then(({ share }) => share([new File(["text"], "a.txt")], { signal: "${stage.signalUrl}", workerUrl: "/worker.js" }))
-      .then(({ ready }) => ready).catch(({ message }) => message)`);
+    await viewer.page.evaluate(`import("/sdk/share.js").then(async ({ share }) => {
+      window.sent = await share([new File(["text"], "a.txt")], { signal: "${stage.signalUrl}", workerUrl: "/worker.js" });
+    })`);
+    const outcome = await waitFor(() => viewer.page.evaluate("sent.progress.error?.message"));
     assert.match(String(outcome), refusalOf("rivulet-share-worker.js"));
   });
 });
