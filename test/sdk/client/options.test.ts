@@ -76,6 +76,7 @@ const BAD: Readonly<Record<keyof RivuletOptions, readonly unknown[]>> = {
   maxConnections: [...badNumber, 0],
   uploadSlots: badNumber,
   uploadBytesPerSecond: [-1, 0, LEAST_UPLOAD_BYTES_PER_SECOND - 1, Number.NaN, "50000", null, true, 50000n],
+  maxUploadRatio: [0, 0.5, Number.NaN, "5", null],
   maxUploadBytes: [-1, Number.NaN, "50000", null, true, 50000n],
   globalPrivacyControl: ["", "no-uploads", "peers", true, null],
   saveData: ["", "ignored", "relay", false, null],

@@ -131,6 +131,22 @@ test("a page uploads what it may in one visit, and then no more", async (t) => {
   assert.equal(first.rivulet.stats.uploadedBytes, 3 * PIECE_BYTES);
 });
 
+test("by default a page uploads five times what it has loaded, and says why it has stopped", async (t) => {
+  const { visit } = await openVirtualSite(t);
+  const first = visit();
+  await fetchVideo(first);
+  const fromPeers: number[] = [];
+  for (let count = 0; count < 6; count++) {
+    assert.equal(first.rivulet.sharing.uploads, count < 5);
+    const next = visit({ options: PATIENT });
+    await fetchVideo(next);
+    fromPeers.push(next.rivulet.stats.peerBytes / VIDEO.length);
+    await next.rivulet.destroy();
+  }
+  assert.deepEqual(fromPeers, [1, 1, 1, 1, 1, 0]);
+  assert.deepEqual(first.rivulet.sharing, { downloads: true, uploads: false, because: ["maxUploadRatio"] });
+});
+
 test("peers of a visitor who may only be reached through TURN servers are connected to in that way only", async (t) => {
   const { network, visit } = await openVirtualSite(t);
   const made: string[] = [];

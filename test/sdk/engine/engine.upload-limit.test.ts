@@ -16,13 +16,20 @@ function seeder(maxUploadBytes: number): Stage {
   return stage;
 }
 
+function finishReads(stage: Stage): void {
+  for (const { read, length } of of(stage.effects, "read"))
+    stage.input({ type: "read", read, data: { byteLength: length } });
+}
+
 test("once all is uploaded that may be, nothing more is read and all peers are choked", () => {
   const stage = seeder(2.5 * CHUNK);
   for (const peer of [A, B]) stage.meet(peer, { wants: true });
   for (let piece = 0; piece < 3; piece++)
     for (const peer of [A, B]) stage.receives(peer, requestFor(piece + 1, piece));
+  finishReads(stage);
   stage.wait(1000);
   assert.equal(of(stage.effects, "read").length, 2);
+  assert.equal(sent(stage.effects, "chunk").length, 2);
   assert.deepEqual(
     [A, B].map((peer) => sent(stage.effects, "choke", peer).length),
     [1, 1],
@@ -36,7 +43,7 @@ test("a page that has used up its uploads does not resume when uploads are allow
   stage.meet(A, { wants: true });
   stage.receives(A, requestFor(1, 0));
   stage.receives(A, requestFor(2, 1));
-  stage.wait(0);
+  finishReads(stage);
   stage.effects.length = 0;
   for (const allowed of [false, true]) stage.input({ type: "upload-allowed", allowed });
   stage.wait(20_000);

@@ -55,6 +55,7 @@ test("each attribute is the option of its name", () => {
     ["data-patience-ms", "0", { patienceMs: 0 }],
     ["data-min-bytes-per-second", "500000", { minBytesPerSecond: 500_000 }],
     ["data-upload-bytes-per-second", "125000", { uploadBytesPerSecond: 125_000 }],
+    ["data-max-upload-ratio", "Infinity", { maxUploadRatio: Number.POSITIVE_INFINITY }],
     ["data-max-upload-bytes", "50000000", { maxUploadBytes: 50_000_000 }],
     ["data-include", "/media/**, *.mp4", { include: ["/media/**", "*.mp4"] }],
     ["data-exclude", "*.html", { exclude: ["*.html"] }],

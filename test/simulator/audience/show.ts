@@ -74,7 +74,11 @@ export function showWorld(plan: Pick<ShowPlan, "seed" | "hasPeers" | "hashes" | 
   return new World({
     seed: plan.seed,
     host: {
-      engine: { uplinkFreeBytesPerSecond: UNPACED_UPLINK, uploadSlots: DEFAULTS.uploadSlots },
+      engine: {
+        uplinkFreeBytesPerSecond: UNPACED_UPLINK,
+        uploadSlots: DEFAULTS.uploadSlots,
+        maxUploadRatio: DEFAULTS.maxUploadRatio,
+      },
       sharesFiles: plan.hashes === "service",
     },
     origin: { ...ORIGIN, ...plan.origin },

@@ -126,6 +126,7 @@ const clientRules = (): readonly Rule[] => [
   integer("maxConnections", 1),
   integer("uploadSlots", 0),
   atLeast("maxUploadBytes", 0),
+  atLeast("maxUploadRatio", 1),
   oneOf("globalPrivacyControl", ["no-peers", "relay", "ignore"]),
   oneOf("saveData", ["no-uploads", "no-peers", "ignore"]),
   oneOf("metered", ["no-uploads", "no-peers", "ignore"]),

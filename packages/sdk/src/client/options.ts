@@ -119,6 +119,11 @@ export interface RivuletOptions {
   readonly uploadBytesPerSecond?: number;
   /** The total that a page may upload. The count restarts when another tab becomes the leader. */
   readonly maxUploadBytes?: number;
+  /**
+   * A page uploads at most this many times the size of what it has loaded or seeds, and resumes when it has loaded more. At
+   * least 1; `Infinity` lifts the limit. The count restarts as that of `maxUploadBytes` does.
+   */
+  readonly maxUploadRatio?: number;
 
   // Privacy and data saving
   // The strictest applicable policy wins. `no-peers` also avoids signaling, STUN and TURN, but still requests the manifest.
@@ -183,6 +188,7 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   uploadSlots: 12,
   uploadBytesPerSecond: Number.POSITIVE_INFINITY,
   maxUploadBytes: Number.POSITIVE_INFINITY,
+  maxUploadRatio: 5,
   globalPrivacyControl: DEFAULT_PRIVACY_POLICY,
   saveData: DEFAULT_DATA_POLICY,
   metered: DEFAULT_DATA_POLICY,

@@ -45,6 +45,7 @@ export class Session implements PluginSession {
   readonly #headroom: HeadroomWatch;
   /** See `Line.isDirect`. */
   #isDirect = false;
+  #isAtUploadRatio = false;
   readonly #stopWatching: () => void;
   #closing: Promise<void> | undefined;
 
@@ -55,7 +56,7 @@ export class Session implements PluginSession {
     this.parts = parts;
     const { options, environment, discovery, unreachable } = parts;
     const { now } = environment;
-    const { maxConnections, uploadSlots, uploadBytesPerSecond, maxUploadBytes } = options;
+    const { maxConnections, uploadSlots, uploadBytesPerSecond, maxUploadBytes, maxUploadRatio } = options;
     const mayStore = options.store === "indexeddb";
     this.ledger = new OriginLedger(parts.account, (cause) => provided(hooks, "reasons").judge(cause));
 
@@ -65,6 +66,7 @@ export class Session implements PluginSession {
       uploadSlots,
       uploadBytesPerSecond,
       maxUploadBytes,
+      maxUploadRatio,
       uplinkFreeBytesPerSecond: UNPACED_UPLINK,
       announceTimeoutMs:
         options.superPeers.length > 0
@@ -208,7 +210,7 @@ export class Session implements PluginSession {
   }
 
   get sharing(): Sharing {
-    return sharingOf(this.parts);
+    return sharingOf(this.parts, this.#isAtUploadRatio);
   }
 
   get stats(): RivuletStats {
@@ -299,6 +301,9 @@ export class Session implements PluginSession {
     switch (event.type) {
       case "uploaded":
         return this.parts.account.add("uploadedBytes", event.bytes);
+      case "upload-ratio":
+        this.#isAtUploadRatio = event.isReached;
+        return;
       case "peers-unreachable":
         return unreachable?.set("peers", true);
       case "peer-connected":

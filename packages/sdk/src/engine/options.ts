@@ -112,6 +112,8 @@ export interface EngineOptions {
   readonly uploadBytesPerSecond: number;
   /** After this many bytes nothing more is uploaded. */
   readonly maxUploadBytes: number;
+  /** Uploads pause at this multiple of the pieces that we have had. */
+  readonly maxUploadRatio: number;
   /** Whether the runner can compress and inflate chunks. Upload limits count compressed bytes. */
   readonly gzip: boolean;
   /** Burst size of the upload token bucket; at least one chunk. */
@@ -193,6 +195,7 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   maxReadsPerPeer: 4,
   uploadBytesPerSecond: Number.POSITIVE_INFINITY,
   maxUploadBytes: Number.POSITIVE_INFINITY,
+  maxUploadRatio: Number.POSITIVE_INFINITY,
   gzip: false,
   uploadBurstBytes: 256 * KIB,
   uplinkFreeBytesPerSecond: 10_000_000,

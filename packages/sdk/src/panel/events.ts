@@ -19,13 +19,15 @@ export function healthPart({ words, label, bytes, count }: PanelContext) {
   const element = section(words.health, html("span"), list, notices);
   return {
     element,
-    update({ state, stats, found }: Snapshot) {
+    update({ state, stats, sharing, found }: Snapshot) {
+      const limits = sharing && !sharing.uploads ? sharing.because : [];
       const isOff = state === "origin-only" || state === "destroyed";
       showFigures(list, [
         [words.state, isOff ? 1 : 0, () => label("state", state), `lamp ${state}`],
         [words.tracker, isOff ? 0 : 1, () => label("tracker", stats.tracker), `lamp ${stats.tracker}`],
         ["NAT", stats.nat && 1, () => stats.nat ?? ""],
         [words.uploaded, stats.uploadedBytes, bytes],
+        [words.uploadsOff, limits.length, () => limits.join(", ")],
         [words.prefetched, stats.prefetchedBytes, bytes],
         [words.problems, seen.size, count],
       ]);

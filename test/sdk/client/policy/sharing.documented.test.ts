@@ -19,6 +19,7 @@ test("the privacy page lists every policy that can restrict sharing", () => {
     upload: true,
     uploadSlots: true,
     maxUploadBytes: true,
+    maxUploadRatio: true,
     "site-policy": true,
     "control-group": true,
     "dry-run": true,

@@ -26,6 +26,7 @@ export type SharingPolicy =
   | "upload"
   | "uploadSlots"
   | "maxUploadBytes"
+  | "maxUploadRatio"
   | "site-policy"
   | "site-group"
   | "control-group"
@@ -63,9 +64,10 @@ interface SharingParts {
   readonly policy: Policy;
 }
 
-export function sharingOf(parts: SharingParts): Sharing {
+export function sharingOf(parts: SharingParts, isAtUploadRatio: boolean): Sharing {
   const { conditions, policy } = parts;
   const because = ownLimits(parts);
+  if (isAtUploadRatio) because.push("maxUploadRatio");
   const limit = policy.limit ?? policy.uploadLimit;
   if (limit) because.push(limit);
   const downloads = conditions.sharingLimit !== "no-peers" && !conditions.isBandwidthLow && policy.connects;
@@ -74,7 +76,7 @@ export function sharingOf(parts: SharingParts): Sharing {
   return { downloads, uploads, because };
 }
 
-/** Whether the page uploads, or will once its audience has reached `minViewers`. */
+/** Whether the page uploads, or will once it has loaded more or its audience has reached `minViewers`. */
 export function maySeed(parts: SharingParts): boolean {
   return parts.policy.seeds && ownLimits(parts).length === 0;
 }

@@ -7,6 +7,7 @@ import { OriginFetchers } from "../swarm/origin-fetchers.ts";
 import { RarestFirst } from "../transfer/picker.ts";
 import { ContentTransfer } from "../transfer/transfer.ts";
 import { closeContent, matchNewFiles, sendProofs, shareContents } from "./sharing.ts";
+import { creditPiece } from "./upload-limits.ts";
 import { endViewing } from "./video.ts";
 
 /* Adding and removing contents. */
@@ -53,6 +54,7 @@ export function onContentAdded(
     originPlannedAt: Number.NEGATIVE_INFINITY,
     suggestions: { picker: undefined, dueAt: 0, doneAt: Number.NEGATIVE_INFINITY },
   });
+  for (const piece of have) if (geometry.has(piece)) creditPiece(state, { geometry, piece, isStored: true });
   if (geometry.isPrivate) findStored(state, transfer, geometry.first);
   else {
     state.announcer.add(content, state.now);

@@ -17,6 +17,7 @@ import { applyCompression, sampleCompression } from "./origin-encoding.ts";
 import { trustedBandwidth } from "./origin-speed.ts";
 import { onSegmentWanted } from "./segments.ts";
 import { sendInterest } from "./updates.ts";
+import { creditPiece } from "./upload-limits.ts";
 
 /*
  * The download path: a piece is wanted, arrives in chunks from peers or whole from the origin, and is verified.
@@ -170,8 +171,9 @@ function evictedWith({ geometry }: ContentTransfer, piece: number): PieceRun {
   return isSegment ? geometry.piecesOf(geometry.resourceOf(piece)) : { first: piece, count: 1 };
 }
 
-export function onChoke(state: EngineState, peer: Peer): void {
+export function onChoke(state: EngineState, peer: Peer, hasUploadsOff: boolean): void {
   peer.choked = true;
+  peer.hasUploadsOff = hasUploadsOff;
   // No cancel frames: the peer rejects what it had queued.
   peer.pipeline.withdraw();
   for (const { transfer, viewing } of state.contents.values()) {
@@ -187,6 +189,7 @@ export function onChoke(state: EngineState, peer: Peer): void {
 
 export function onUnchoke(state: EngineState, peer: Peer): void {
   peer.choked = false;
+  peer.hasUploadsOff = false;
   peer.unchokeBy = Number.POSITIVE_INFINITY;
   state.replan = true;
 }
@@ -238,12 +241,13 @@ function addPiece(
   { transfer, newPieces, viewing }: OpenContent,
   { piece, data, source }: { piece: number; data: Payload | undefined; source: PieceSource },
 ): void {
-  const { content } = transfer;
+  const { content, geometry } = transfer;
   // A viewer's next chunk causes a plan anyway.
   state.replanSoon ||= !viewing || source.from !== "peer" || !transfer.pieces.anyPending;
   newPieces.push(piece);
+  creditPiece(state, { geometry, piece, isStored: !data });
   if (data) state.effects.push({ type: "store", content, piece, data });
-  const { resource, length } = transfer.geometry.locate(piece);
+  const { resource, length } = geometry.locate(piece);
   const isOnPeers = source.from === "origin" && transfer.availability.of(piece) > 0;
   report(state, {
     type: "piece",

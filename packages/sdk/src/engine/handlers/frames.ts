@@ -1,6 +1,7 @@
 import { violation } from "../../base/errors.ts";
 import type { Frame } from "../../protocol/frame.ts";
 import { FILE_LIST } from "../../protocol/frames/files.ts";
+import { UPLOADS_OFF } from "../../protocol/frames/header-only.ts";
 import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { admitsToChain, type EngineState, report, send } from "../state.ts";
@@ -72,7 +73,7 @@ function handle(state: EngineState, peer: Peer, frame: Frame, wireBytes?: number
       return onSuggest(state, peer, frame);
     // we download
     case "choke":
-      return onChoke(state, peer);
+      return onChoke(state, peer, frame.request === UPLOADS_OFF);
     case "unchoke":
       return onUnchoke(state, peer);
     case "chunk":

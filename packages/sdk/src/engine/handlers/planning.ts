@@ -213,7 +213,7 @@ function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] 
       peer: peer.id,
       have,
       serving,
-      responsive: !pipeline.snubbed && (waitsForSlots || !peer.refuses(now)),
+      responsive: !pipeline.snubbed && ((waitsForSlots && !peer.hasUploadsOff) || !peer.refuses(now)),
       isRanked: transfer.geometry.isPrivate || !peer.isBridged(content),
       freeSlots: serving ? pipeline.freeSlots(now) : 0,
       chunkBytes: pipeline.chunkBytes,

@@ -1,6 +1,7 @@
 import type { ContentId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import type { Resource } from "../../content/manifest.ts";
+import { UPLOADS_OFF } from "../../protocol/frames/header-only.ts";
 import type { RejectReason } from "../../protocol/frames/reject.ts";
 import type { RequestFrame } from "../../protocol/frames/request.ts";
 import type { Input } from "../io.ts";
@@ -11,6 +12,7 @@ import { strike } from "./connections.ts";
 import { onLost } from "./downloads.ts";
 import { bridgeOf } from "./sharing.ts";
 import { probeIfDue } from "./uplink-probes.ts";
+import { charge, exceedsLimits, stopAtLimits } from "./upload-limits.ts";
 
 /*
  * Uploads: a request waits in its peer's queue, is read from the store in its turn, and is sent. Choking, at the end of
@@ -68,11 +70,10 @@ export function serveUploads(state: EngineState): number {
     if (!peer) break;
     const { freeRider, uploads } = peer;
     const bytes = uploads.front?.length ?? 0;
-    if (bytes > state.uploadLeftBytes) {
-      // Compression may still save enough. The read's result causes another step.
-      if ([...state.reads.values()].some(({ compressed }) => compressed)) break;
-      state.uploadLeftBytes = 0;
-      allowUploads(state, false);
+    if (exceedsLimits(state, bytes)) {
+      // A choke would discard the reads in progress, and compression may still save enough. Their results cause further steps.
+      if (state.reads.size > 0) break;
+      stopAtLimits(state, bytes);
       // This chokes all peers, in a step of its own.
       return now;
     }
@@ -93,10 +94,10 @@ export function serveUploads(state: EngineState): number {
     if (!next) break;
     peer.lastReadAt = now;
     bucket.take(next.length, now);
-    state.uploadLeftBytes -= next.length;
+    charge(state, next.length);
     const read = newId(state);
     const compressed = peer.usesGzip ? fileToCompress(state, next) : undefined;
-    state.reads.set(read, { peer: peer.id, request: next.request, compressed });
+    state.reads.set(read, { peer: peer.id, request: next.request, length: next.length, compressed });
     const { content, piece, offset, length } = next;
     state.effects.push({
       type: "read",
@@ -167,6 +168,8 @@ export function onRead(state: EngineState, { read, data, gzipped }: Extract<Inpu
   const pending = state.reads.get(read);
   if (!pending) return;
   state.reads.delete(read);
+  // The limits were charged the plain size. In the end they count only what is sent.
+  charge(state, -pending.length);
   if (pending.compressed && data) state.compressibility.tried(pending.compressed, gzipped !== undefined);
   const peer = state.peers.get(pending.peer);
   const request = peer?.uploads.finishRead(pending.request);
@@ -182,7 +185,12 @@ export function onRead(state: EngineState, { read, data, gzipped }: Extract<Inpu
     probeIfDue(state, peer);
     state.uplink.sent(bytes, state.now);
     send(state, peer.id, { type, handle, request: request.request, piece, offset, data: gzipped ?? data });
-    if (gzipped) refund(state, data.byteLength - bytes);
+    charge(state, bytes);
+    if (state.reads.size === 0) stopAtLimits(state, 1);
+    if (gzipped) {
+      state.bucket.take(bytes - data.byteLength, state.now);
+      state.serveAt = 0;
+    }
     peer.sent.add(bytes, state.now);
     const isOnly = receivesAllHaves(state, content) && state.relayed.sent(content, piece, peer.id);
     // Nobody can forward what no other peer wants, such as an earlier part of a video.
@@ -197,13 +205,6 @@ export function onRead(state: EngineState, { read, data, gzipped }: Extract<Inpu
     });
     state.uploadedAt = state.now;
   }
-}
-
-/** The limits were charged a chunk's plain size before it was read, and compression has saved these bytes. */
-function refund(state: EngineState, bytes: number): void {
-  state.bucket.take(-bytes, state.now);
-  state.serveAt = 0;
-  state.uploadLeftBytes += bytes;
 }
 
 /**
@@ -221,16 +222,6 @@ export function setCongested({ peers }: EngineState, id: PeerId, isCongested: bo
 export function limitUploads(state: EngineState, bytesPerSecond = Number.POSITIVE_INFINITY): void {
   state.uploadBytesPerSecond = Math.min(state.options.uploadBytesPerSecond, bytesPerSecond);
   paceUploads(state);
-}
-
-/** Uploads were enabled or disabled. Peers are sent our pieces, or are choked. */
-export function allowUploads(state: EngineState, isAllowed: boolean): void {
-  const allowed = isAllowed && state.uploadLeftBytes > 0;
-  if (allowed && !state.uploadAllowed) {
-    for (const open of state.contents.values()) open.newPieces = [...open.transfer.pieces.have];
-  }
-  state.uploadAllowed = allowed;
-  state.rechoke = true;
 }
 
 /** How often free riders are identified, and unused upload slots are reassigned. */
@@ -308,11 +299,16 @@ function isIdle({ choking, servedSince, sent, uploads }: Peer, now: number): boo
 }
 
 function setChoking(state: EngineState, peer: Peer, choking: boolean): void {
-  if (peer.choking === choking) return;
+  const isPaused = !state.uploadAllowed;
+  if (peer.choking === choking && peer.isPaused === isPaused) return;
   peer.choking = choking;
-  peer.isPaused = choking && !state.uploadAllowed;
+  peer.isPaused = isPaused;
   state.suggestSoon = true;
-  send(state, peer.id, { type: choking ? "choke" : "unchoke", handle: 0, request: 0 });
+  send(state, peer.id, {
+    type: choking ? "choke" : "unchoke",
+    handle: 0,
+    request: isPaused ? UPLOADS_OFF : 0,
+  });
   if (choking) {
     state.waiting.delete(peer);
     for (const request of peer.uploads.drain()) reject(state, peer, request, "choked");

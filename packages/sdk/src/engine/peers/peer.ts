@@ -58,9 +58,11 @@ export class Peer {
   choked = true;
   /** While it does: the time until which it may still be responding to our interest. */
   unchokeBy = Number.POSITIVE_INFINITY;
+  /** It chokes all its peers, so no upload slot is worth waiting for. */
+  hasUploadsOff = false;
   /** We choke the peer. */
   choking = true;
-  /** We choke it only because our uploads are off. It no longer waits for us, so it gets its slot back unasked. */
+  /** We have told it that our uploads are off. It no longer waits for us, so it gets a slot back unasked. */
   isPaused = false;
   /** When we first unchoked the peer; undefined if never. */
   servedSince: number | undefined;
@@ -117,7 +119,7 @@ export class Peer {
 
   /** It chokes us although it knows that we are interested, so nothing waits for it. */
   refuses(now: number): boolean {
-    return this.choked && now >= this.unchokeBy;
+    return this.hasUploadsOff || (this.choked && now >= this.unchokeBy);
   }
 
   /** It is worth waiting for what it says that it is getting. */
