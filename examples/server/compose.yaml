@@ -33,6 +33,7 @@ services:
       RIVULET_SIGNAL_STUN_ALT_PORT: ${STUN_ALT_PORT:-}
       RIVULET_SIGNAL_TURN_URLS: turn:${DOMAIN:-localhost}:3478
       RIVULET_SIGNAL_TURN_SECRET_FILE: /run/turn/secret
+      RIVULET_SIGNAL_TURN_WITHOUT_TOKENS: ${TURN_WITHOUT_TOKENS:-}
     volumes:
       - turn:/run/turn:ro
       - ${VIDEO_DIR:-./video}:/srv/video:ro

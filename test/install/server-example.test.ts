@@ -58,7 +58,10 @@ async function copyOfExample(context: TestContext, variables = "") {
 
 /** In the place of `docker compose up`. */
 async function up(context: TestContext) {
-  const { top, signal, nginx, coturn, outside, commandOf, setUp } = await copyOfExample(context);
+  const { top, signal, nginx, coturn, outside, commandOf, setUp } = await copyOfExample(
+    context,
+    "TURN_WITHOUT_TOKENS=true",
+  );
   for (const service of [signal, nginx, coturn]) {
     assert.equal(service.network_mode, "host");
     assert.equal(service.depends_on?.setup?.condition, "service_completed_successfully");

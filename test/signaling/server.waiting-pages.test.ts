@@ -11,7 +11,12 @@ const SITE = "https://www.example";
 
 test("a hello that is repeated minutes later gets the whole welcome with new credentials, and keeps the swarms", async (t) => {
   let now = 0;
-  const options = { turnUrls: ["turn:turn.example"], turnSecret: "secret", origins: ["https://cdn.example"] };
+  const options = {
+    turnUrls: ["turn:turn.example"],
+    turnSecret: "secret",
+    turnWithoutTokens: true,
+    origins: ["https://cdn.example"],
+  };
   const server = await runningServer(t, options, { now: () => now, epochNow: () => now });
   server.setPolicies({ "*": { sharePercent: 50 } });
   const waiting = await TestClient.connect(server.url, { origin: SITE });

@@ -33,7 +33,7 @@ export async function natRound(name: string, given: Case, stage: Stage): Promise
   const server = await startSignalingServer({
     ...{ host: SERVER_ADDRESS, port: 0, logLevel: "error", stunPort: STUN_PORTS[0] },
     ...(ports !== "unset" && { stunAltPort: STUN_PORTS[1] }),
-    ...(hasTurn && { turnUrls: [coturn.url("tcp")], turnSecret: coturn.secret }),
+    ...(hasTurn && { turnUrls: [coturn.url("tcp")], turnSecret: coturn.secret, turnWithoutTokens: true }),
   });
   const url = (page: string) => site.url(`${name}-${page}`, server.url);
   const until = async (page: string, isDone: (state: PageState) => boolean): Promise<PageState> => {

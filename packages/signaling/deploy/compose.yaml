@@ -1,9 +1,11 @@
 # Two signaling servers behind Caddy, with Redis between them and coturn beside them. Before `docker compose up`:
 #   1. enter your host names in Caddyfile, turnserver.conf and the variables below, and your video's folder in VIDEO_DIR;
-#   2. mkdir secrets && openssl rand -hex 32 > secrets/turn-secret && openssl rand -hex 32 > secrets/metrics-token
+#   2. mkdir secrets && for name in turn-secret token-secret metrics-token; do openssl rand -hex 32 | tr -d '\n' > secrets/$name; done
 #   3. openssl genpkey -algorithm ed25519 > secrets/manifest-key
 #   4. chmod 700 secrets && chmod 644 secrets/*  # The containers read these files as other users.
-#   5. open UDP ports 3480 to 3483, on which the servers serve STUN; coturn has 3478.
+#   5. open UDP ports 3480 to 3483, on which the servers serve STUN; coturn has 3478;
+#   6. have your site sign its pages' tokens with secrets/token-secret (docs/signaling/access.md): TURN is only for clients with a
+#      token. For a site without tokens, delete the three TOKEN and TURN variables and the service coturn.
 # policy/policy.json turns peers off, or on for a share of your viewers.
 # The status page is then at https://signal.example/status. Its token is in secrets/metrics-token.
 # Tests have Compose resolve this file, but start no container.
@@ -24,6 +26,7 @@ x-signal: &signal
     # reaches these servers.
     RIVULET_SIGNAL_TRUST_PROXY: "2"
     RIVULET_SIGNAL_REDIS_URL: redis://redis:6379
+    RIVULET_SIGNAL_TOKEN_SECRET_FILE: /run/secrets/token-secret
     RIVULET_SIGNAL_TURN_URLS: turn:turn.example:3478?transport=udp turn:turn.example:3478?transport=tcp
     RIVULET_SIGNAL_TURN_SECRET_FILE: /run/secrets/turn-secret
     RIVULET_SIGNAL_METRICS_TOKEN_FILE: /run/secrets/metrics-token
@@ -31,7 +34,7 @@ x-signal: &signal
     RIVULET_SIGNAL_MANIFEST_KEY_FILE: /run/secrets/manifest-key
     RIVULET_SIGNAL_POLICY_FILE: /etc/rivulet/policy.json
     RIVULET_SIGNAL_DRAIN_MS: "10000"
-  secrets: [turn-secret, metrics-token, manifest-key]
+  secrets: [turn-secret, token-secret, metrics-token, manifest-key]
   depends_on: [redis]
   # Docker's default of 10 s leaves draining no margin.
   stop_grace_period: 30s
@@ -103,6 +106,8 @@ networks:
 secrets:
   turn-secret:
     file: ./secrets/turn-secret
+  token-secret:
+    file: ./secrets/token-secret
   metrics-token:
     file: ./secrets/metrics-token
   manifest-key:

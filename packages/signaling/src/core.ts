@@ -14,7 +14,7 @@ import { NO_CLUSTER, type Runtime } from "./ports.ts";
 import { Directory } from "./rivulet/directory.ts";
 import { GuardedSwarms } from "./rivulet/guarded-swarms.ts";
 import { RivuletHandler } from "./rivulet/handler.ts";
-import { IceServerIssuer } from "./rivulet/ice-servers.ts";
+import { IceServerIssuer, offersTurn } from "./rivulet/ice-servers.ts";
 import { Introductions } from "./rivulet/introductions.ts";
 import { rankedPeers } from "./rivulet/peer-selection.ts";
 import { PolicyEnforcer } from "./rivulet/policy-enforcer.ts";
@@ -68,7 +68,7 @@ function createRivulet(parts: ProtocolParts) {
   const choose = rankedPeers({
     random: runtime.random,
     randomShare: options.randomPeersPercent / 100,
-    hasRelay: options.turnUrls.length > 0,
+    hasRelay: offersTurn(options),
   });
   const directory = new Directory(options, choose, cluster);
   const sessions = new Sessions();

@@ -10,7 +10,7 @@ import { WebSockets } from "./http/websocket-server.ts";
 import { summaryOf } from "./monitoring/stats.ts";
 import { reportTemporaryKey } from "./monitoring/temporary-key.ts";
 import { nodeRuntime, type Runtime } from "./ports.ts";
-import { reportMissingStun } from "./rivulet/ice-servers.ts";
+import { reportMissingStun, reportWithheldTurn } from "./rivulet/ice-servers.ts";
 import { runPolicies } from "./rivulet/policy-runner.ts";
 import { SERVICES } from "./services/index.ts";
 
@@ -57,6 +57,7 @@ export async function startSignalingServer(
     throw error;
   });
   reportMissingStun(options, runtime.logger);
+  reportWithheldTurn(options, runtime.logger);
   reportTemporaryKey(options, runner !== undefined, runtime.logger);
   const host = options.host.includes(":") ? `[${options.host}]` : options.host;
   return {

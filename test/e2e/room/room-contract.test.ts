@@ -49,6 +49,7 @@ async function openPair(kinds: readonly [Kind, Kind], through?: "TURN" | "a neig
         logLevel: "error",
         turnUrls: [coturn.url()],
         turnSecret: coturn.secret,
+        turnWithoutTokens: true,
       });
       closers.push(() => server.close());
       options = { signal: server.url, iceTransportPolicy: "relay" };

@@ -93,7 +93,7 @@ for (const [seeder, dialler, allocations, attributes = ""] of CASES)
     const stunPort = await freePort();
     const options = {
       ...{ port: 0, stunPort, stunAltPort: 0, stunUrls: [`stun:${OWN_HOST}:${stunPort}`] },
-      ...{ turnUrls: [coturn.url()], turnSecret: coturn.secret },
+      ...{ turnUrls: [coturn.url()], turnSecret: coturn.secret, turnWithoutTokens: true },
     };
     const server = await startSignalingServer(options, { logger: SILENT_LOGGER });
     t.after(() => server.close());

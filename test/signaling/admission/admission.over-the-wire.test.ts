@@ -5,7 +5,7 @@ import { parseContentId, SIGNAL_VERSION } from "@rivulet/sdk/protocol";
 import { SignJWT } from "jose";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { identity } from "../../support/signaling/identities.ts";
-import { runningServer, STOPPED_CLOCK } from "../../support/signaling/running-server.ts";
+import { keptLog, runningServer, STOPPED_CLOCK } from "../../support/signaling/running-server.ts";
 import { refusedUpgrade, TestClient } from "../../support/signaling/test-client.ts";
 
 const SECRET = "a secret of at least thirty-two bytes";
@@ -111,9 +111,26 @@ test("behind a trusted proxy each of its clients is counted by its own address",
   assert.equal(status, 429);
 });
 
+test("a client without a token gets no TURN credential, and the operator is told", async (t) => {
+  const start = async (options: Partial<SignalingOptions>) => {
+    const { logger, lines } = keptLog();
+    const turn = { turnUrls: ["turn:turn.example:3478"], turnSecret: "north" };
+    const { url } = await runningServer(t, { ...turn, ...options }, { logger });
+    return { url, isWarned: lines.some((line) => /No client gets a TURN.*--turn-without-tokens/.test(line)) };
+  };
+  const open = await start({});
+  const client = await TestClient.connect(open.url);
+  client.send({ type: "hello", version: SIGNAL_VERSION, ...identity(1) });
+  const { ice } = await client.next("welcome");
+  assert.deepEqual(ice, { servers: [{ urls: ["stun:turn.example:3478"] }], isTurnWithheld: true });
+  assert.ok(open.isWarned);
+  for (const options of [{ tokenSecret: "s".repeat(32) }, { turnWithoutTokens: true }, { turnUrls: [] }])
+    assert.ok(!(await start(options)).isWarned, JSON.stringify(options));
+});
+
 test("TURN credentials come with the welcome, and fresh ones unasked when half of their life is over", async (t) => {
   const options = { turnUrls: ["turn:turn.example:3478"], turnSecret: "north", turnTtlMs: 2 * minute };
-  const { url, forward } = await guarded(t, { tokenSecret: undefined, ...options });
+  const { url, forward } = await guarded(t, { tokenSecret: undefined, turnWithoutTokens: true, ...options });
   const { peer, secret } = identity(1);
   const client = await TestClient.connect(url);
   client.send({ type: "hello", version: SIGNAL_VERSION, peer, secret });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { readCommand } from "#signaling/config/command.ts";
 import { MemoryHub } from "#signaling/index.ts";
+import { offersTurn } from "#signaling/rivulet/ice-servers.ts";
 import { plant } from "../../support/cli/run-cli.ts";
 import { httpUrl, runningServer } from "../../support/signaling/running-server.ts";
 
@@ -88,9 +89,13 @@ test("every variable of the examples is an option, and its value one that is tak
   const compose = [...deploy("compose.yaml").matchAll(/^ {4}(RIVULET_SIGNAL_\w+): "?([^"\n]*)"?$/gm)];
   const env = Object.fromEntries(compose.map(([, name, value]) => [name ?? "", value]));
   assert.ok(compose.length >= 6);
-  const command = readCommand({ args: [], env, readFile: () => Buffer.from("secret\n") });
+  const command = readCommand({ args: [], env, readFile: () => Buffer.from(`${"5e".repeat(32)}\n`) });
   assert.equal(command.type, "run");
   assert.ok(command.options.manifestKeyFile, "both servers sign with one key");
+  assert.ok(
+    offersTurn(command.options) && !command.options.turnWithoutTokens,
+    "TURN is for clients with a token",
+  );
   assert.ok(command.options.policyFile && command.options.originMap?.length, "it is the README's set-up");
   for (const [name] of deploy("nginx.conf").matchAll(/RIVULET_SIGNAL_\w+/g)) {
     assert.doesNotThrow(

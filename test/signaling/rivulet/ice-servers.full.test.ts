@@ -16,7 +16,7 @@ test("when coturn refuses the welcome's credential, a silent client has one that
   let skewMs = -70_000;
   const { url } = await runningServer(
     t,
-    { turnUrls: [coturn.url("tcp")], turnSecret: coturn.secret, turnTtlMs: 60_000 },
+    { turnUrls: [coturn.url("tcp")], turnSecret: coturn.secret, turnWithoutTokens: true, turnTtlMs: 60_000 },
     { now: () => performance.now() + 70_000 + skewMs, epochNow: () => Date.now() + skewMs },
   );
   const allocate = async (ice: IceHandout | undefined) => {

@@ -3,6 +3,7 @@ import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { decodeServerMessage, encodeServerMessage, RivuletError } from "#sdk/protocol/signaling/index.ts";
 import { signalingOptions } from "#signaling/config/assemble.ts";
+import type { SignalingOptions } from "#signaling/config/options.ts";
 import { iceServersFor } from "#signaling/rivulet/ice-servers.ts";
 import { ann, bob, Stage, summarize } from "#test/support/signaling/stage.ts";
 
@@ -13,12 +14,11 @@ const OPTIONS = {
   turnUrls: ["turn:turn.example:3478?transport=udp", "turns:turn.example:5349?transport=tcp"],
   turnSecret: "north",
   turnTtlMs: 2 * hour,
+  turnWithoutTokens: true,
 };
 const hmacSha1 = (key: string, text: string) => createHmac("sha1", key).update(text).digest("base64");
-const issue = (
-  change: Partial<typeof OPTIONS> & { turnSecret?: string | undefined } = {},
-  epochNow = 1_700_000_000_999,
-) => iceServersFor({ ...OPTIONS, ...change }, { peer: PEER, epochNow, hmacSha1 });
+const issue = (change: Partial<SignalingOptions> = {}, epochNow = 1_700_000_000_999) =>
+  iceServersFor(signalingOptions({ ...OPTIONS, ...change }), { peer: PEER, epochNow, hmacSha1 });
 
 test("a TURN credential is the HMAC of when it expires and for whom it is, as coturn computes it", () => {
   const username = `1700007200:${PEER}`;
@@ -29,6 +29,19 @@ test("a TURN credential is the HMAC of when it expires and for whom it is, as co
     ],
     expiresInMs: 2 * hour,
   });
+});
+
+test("TURN is for a server with tokens; on another, it serves only as STUN, if there is no other", () => {
+  const closed = { turnWithoutTokens: false };
+  for (const tokens of [{ tokenSecret: "s".repeat(32) }, { tokenJwks: "keys.json" }])
+    assert.deepEqual(issue({ ...closed, ...tokens }), issue());
+  const stun = (...urls: string[]) => ({
+    servers: urls.map((url) => ({ urls: [url] })),
+    isTurnWithheld: true,
+  });
+  assert.deepEqual(issue(closed), stun("stun:stun.example:3478"));
+  assert.deepEqual(issue({ ...closed, stunUrls: [] }), stun("stun:turn.example:3478"));
+  assert.deepEqual(issue({ ...closed, stunUrls: [], stunPort: 3480 }), stun());
 });
 
 test("STUN servers alone need no credential and never expire; without servers nothing is handed out", () => {

@@ -379,12 +379,12 @@ const OPTION_TABLE = {
     takes: "URLs such as stun:stun.example:3478",
     help: "STUN URLs sent to clients; replaces the URL for --stun-port",
   },
-  /** TURN servers that are announced to clients, each with a credential of its own. Needs `turnSecret`. */
+  /** TURN servers that are announced to clients, each with a credential of its own. Needs `turnSecret`, and tokens or `turnWithoutTokens`. */
   turnUrls: {
     ...list,
     read: turnUrl,
     takes: "URLs such as turn:turn.example:3478?transport=udp",
-    help: "TURN URLs sent to clients; needs --turn-secret",
+    help: "TURN URLs sent to clients; needs --turn-secret, and tokens or --turn-without-tokens",
   },
   /** The TURN server's `static-auth-secret`. */
   turnSecret: {
@@ -392,6 +392,12 @@ const OPTION_TABLE = {
     read: nonEmpty,
     takes: "the TURN server's static-auth-secret",
     help: "the TURN server's static-auth-secret",
+  },
+  /** Whether a server that requires no tokens issues TURN credentials. Anybody can then relay any traffic at your cost. */
+  turnWithoutTokens: {
+    kind: "boolean",
+    default: false,
+    help: "give TURN credentials to clients without a token, and so to anybody",
   },
   /** Milliseconds for which a TURN credential is valid. */
   turnTtlMs: {

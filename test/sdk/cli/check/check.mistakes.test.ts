@@ -37,6 +37,7 @@ type Mistake = readonly [
 ];
 
 const nothing = () => {};
+const WITHHELD_TURN = { server: { turnUrls: ["turn:127.0.0.1:9"], turnSecret: "north" } };
 const WITH_TOKENS = { server: { tokenSecret: TOKEN_SECRET } };
 const remove = (path: string) => (site: CheckedSite) => site.origin.files.delete(path);
 const csp = (policy: string) => (site: CheckedSite) => site.csp(policy);
@@ -181,6 +182,8 @@ const OTHERS: readonly Mistake[] = [
   ["a dry run", "warning policy", /Dry run/, policy({ mode: "dry-run" })],
   ["a silent STUN server", "failed stun", /does not respond.*Open UDP port/, (site) => stunServer(site)],
   ["STUN behind Docker's proxy", "warning stun", /private address 172\.17\.0\.1/, (site) => stunServer(site, "172.17.0.1")],
+  ["TURN without tokens", "warning turn", /requires no tokens.*--turn-without-tokens/, nothing, WITHHELD_TURN],
+  ["relays only, and TURN without tokens", "failed turn", /requires no tokens.*TURN only/, attribute("data-ice-transport-policy", "relay"), WITHHELD_TURN],
   ["relays only, and no TURN server", "failed turn", /--turn-urls/, attribute("data-ice-transport-policy", "relay")],
 ];
 

@@ -14,24 +14,25 @@ import { freePort } from "#test/support/free-port.ts";
 after(endSoon);
 
 const SECRET = "the secret that coturn and the server share";
+const OPEN_TURN = { turnSecret: SECRET, turnWithoutTokens: true };
 
 test("TURN allocates with the handed-out credentials and relays a piece; a wrong secret is one failure", async (t) => {
   const coturn = await Coturn.start(SECRET, { addresses: ["127.0.0.1"] });
   t.after(() => coturn.dispose());
   const turnUrls = [coturn.url("udp"), coturn.url("tcp")];
-  const site = await CheckedSite.start(t, { server: { turnUrls, turnSecret: SECRET } });
+  const site = await CheckedSite.start(t, { server: { turnUrls, ...OPEN_TURN } });
   const fine = await site.check();
   assert.deepEqual(fine.problems, [], fine.output);
   assert.match(fine.results.get("relay")?.message ?? "", /verified a piece sent through TURN/);
 
-  await site.startServer({ turnUrls, turnSecret: `not ${SECRET}` });
+  await site.startServer({ turnUrls, ...OPEN_TURN, turnSecret: `not ${SECRET}` });
   const wrong = await site.check();
   assert.deepEqual(wrong.problems, ["failed turn"]);
   assert.match(wrong.results.get("turn")?.fix ?? "", /use-auth-secret/);
   assert.equal(wrong.results.get("relay")?.blockedBy, "turn");
 
   const closed = `turn:127.0.0.1:${await freePort()}?transport=tcp`;
-  await site.startServer({ turnUrls: [closed, coturn.url()], turnSecret: SECRET });
+  await site.startServer({ turnUrls: [closed, coturn.url()], ...OPEN_TURN });
   const partly = await site.check();
   assert.deepEqual(partly.problems, ["warning turn"]);
   assert.equal(partly.results.get("relay")?.status, "ok");
@@ -43,7 +44,7 @@ test("a TURN server that allocates and relays nothing fails the relay", async (t
   });
   const coturn = await Coturn.start(SECRET, { addresses: ["127.0.0.1"], configuration: `${folder}/conf` });
   t.after(() => coturn.dispose());
-  const site = await CheckedSite.start(t, { server: { turnUrls: [coturn.url()], turnSecret: SECRET } });
+  const site = await CheckedSite.start(t, { server: { turnUrls: [coturn.url()], ...OPEN_TURN } });
   // The transfer is given up after the timeout.
   assert.deepEqual((await site.check("--timeout", "10")).problems, ["failed relay"]);
 });

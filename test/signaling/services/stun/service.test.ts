@@ -84,7 +84,7 @@ test("a second port that is alone, equals the first, or is in use is refused by 
 
 test("two peers behind symmetric NATs are listed to each other only if the server hands out a relay", async (t) => {
   const listed: number[] = [];
-  for (const turn of [{}, { turnUrls: ["turn:a.example"], turnSecret: "north" }]) {
+  for (const turn of [{}, { turnUrls: ["turn:a.example"], turnSecret: "north", turnWithoutTokens: true }]) {
     const server = await runningServer(t, { trustProxy: ["loopback"], ...turn });
     for (const n of [1, 2]) {
       const client = await TestClient.connect(server.url, {
@@ -117,6 +117,7 @@ test("a public server without any STUN warns at its start", async (t) => {
   assert.equal(await warnings({ stunPort: 0 }), 0);
   assert.equal(await warnings({ stunUrls: ["stun:a.example"] }), 0);
   assert.equal(await warnings({ turnUrls: ["turn:a.example"], turnSecret: "north" }), 0);
+  assert.equal(await warnings({ turnUrls: ["turns:a.example"], turnSecret: "north" }), 1);
 });
 
 test("the port comes from a flag, a variable or the file, and a bad one is refused", () => {

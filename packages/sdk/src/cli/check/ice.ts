@@ -143,10 +143,18 @@ async function bind({ address, family }: LookupAddress, port: number, signal: Ab
 /** Its value has the URLs that work. */
 export async function checkTurn(setup: Setup, welcome: WelcomeMessage): Promise<Found<readonly IceUrl[]>> {
   const servers = iceUrls(setup, welcome, /^turns?:/i);
-  if (servers.length === 0 && setup.options.iceTransportPolicy === "relay")
+  const isRelayOnly = setup.options.iceTransportPolicy === "relay";
+  if (servers.length === 0 && welcome.ice?.isTurnWithheld)
+    stop(
+      (isRelayOnly ? failed : warning)(
+        `The signaling server gives no TURN credentials, because it requires no tokens.${isRelayOnly ? " The page connects through TURN only." : ""}`,
+        "Start it with --token-secret-file, or with --turn-without-tokens, which lets anybody relay at your cost.",
+      ),
+    );
+  if (servers.length === 0 && isRelayOnly)
     fail(
       "The page connects through TURN only, and there is no TURN server.",
-      "Set --turn-urls and --turn-secret-file.",
+      "Set --turn-urls and --turn-secret-file, and require tokens or set --turn-without-tokens.",
     );
   if (servers.length === 0) stop(skipped("No TURN server: visitors who reach no peer use the origin."));
   const findings = await Promise.all(servers.map((server) => tryTurn(server, setup)));

@@ -48,7 +48,7 @@ const EXPLANATIONS: Readonly<Record<UnreachableCause, string>> = {
   "same-network": `The peers are behind the same NAT, which seems to pass neither mDNS nor hairpin traffic. ${USE_TURN}`,
   "symmetric-nat": `Both sides have public addresses, so one is probably behind a symmetric NAT or a strict firewall. ${USE_TURN}`,
   "turn-failed":
-    "No TURN server relayed the connection. Check --turn-urls, the secret, and the TURN server's ports and external address.",
+    "No TURN server relayed the connection. Clients need a token for it, or the server --turn-without-tokens. Check --turn-urls, the secret, and the TURN server's ports and external address.",
   other: `The two sides have no IP version in common. ${USE_TURN}`,
 };
 

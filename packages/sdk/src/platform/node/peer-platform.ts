@@ -77,7 +77,7 @@ export async function openNodePlatform(): Promise<NodePlatform> {
     },
     get relayFailure() {
       if (lacksRelay())
-        return "--relay needs a TURN server, and neither --ice nor the signaling server provides one, so no peer can be reached.";
+        return "--relay needs a TURN server, and neither --ice nor the signaling server provides one, so no peer can be reached. A signaling server provides it only to clients with a token, unless it has --turn-without-tokens.";
       const { relayFailure } = webRtc;
       return (
         relayFailure && `--relay cannot reach any peer: ${relayFailure} Pass another TURN server with --ice.`

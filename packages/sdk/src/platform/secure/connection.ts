@@ -254,6 +254,6 @@ export function untrusted(reason: Distrust): RivuletError {
 export function unreachable(): RivuletError {
   return new RivuletError(
     "connection-failed",
-    "A peer with the link is online, but the connection failed: a NAT or firewall blocks it, or the signaling server alters the messages that it relays. A TURN server helps with NATs and firewalls.",
+    "A peer with the link is online, but the connection failed: a NAT or firewall blocks it, or the signaling server alters the messages that it relays. A TURN server helps with NATs and firewalls; clients need a token for it, or the server --turn-without-tokens.",
   );
 }

@@ -5,7 +5,7 @@ import { MAX_DURATION_MS, MAX_ICE_SERVERS, MAX_ICE_TEXT_LENGTH } from "./limits.
  * server -> peer
  *
  *   { "type": "ice", "ice": { "servers": [{ "urls": ["turn:…"], "username"?: …, "credential"?: … }, …],
- *     "expiresInMs"?: 7200000, "stunPort"?: 3478, "stunAltPort"?: 3479 } }
+ *     "expiresInMs"?: 7200000, "stunPort"?: 3478, "stunAltPort"?: 3479, "isTurnWithheld"?: true } }
  *
  * New credentials in place of those in the welcome. Sent when half of their lifetime is over.
  */
@@ -23,6 +23,8 @@ export interface IceHandout {
   readonly stunPort?: number;
   /** A second UDP port on the host of the first STUN server, for NAT detection only. */
   readonly stunAltPort?: number;
+  /** The server has a TURN server, but only for clients with a token, and it takes none. */
+  readonly isTurnWithheld?: boolean;
 }
 
 /** The part of WebRTC's RTCIceServer that a signaling server sends. */
@@ -43,6 +45,7 @@ export function decodeIceHandout(value: unknown): IceHandout {
     ...fields.maybe("expiresInMs", () => fields.integer("expiresInMs", 1, MAX_DURATION_MS)),
     ...fields.maybe("stunPort", () => fields.integer("stunPort", 1, 0xffff)),
     ...fields.maybe("stunAltPort", () => fields.integer("stunAltPort", 1, 0xffff)),
+    ...fields.maybe("isTurnWithheld", () => fields.flag("isTurnWithheld")),
   };
 }
 
