@@ -69,13 +69,7 @@ test(
   "a page finishes the download that a released page left in OPFS, and only the rest is sent",
   UNLESS_STUCK,
   async (t) => {
-    const stage = await openShareStage();
-    t.after(() => stage.close());
-    const { page } = await stage.open();
-    for (const [path, bytes] of Object.entries(opfs.files)) {
-      stage.origin.files.set(`/${path}`, bytes);
-      await page.evaluate(copyToOpfs, path);
-    }
+    const { stage, page } = await pageWith(t, opfs.files);
     const received = await page.evaluateHandle(
       (link, signal) => window.receive(link, { signal }),
       link,
@@ -97,6 +91,60 @@ test(
     assert.equal(await stopAndCountBytes(seeder), totalBytes - opfs.storedBytes);
   },
 );
+
+const guarded = fixture<{
+  password: string;
+  notes: Uint8Array;
+  folder: { link: string; files: Files };
+  opfs: { link: string; files: Files };
+}>("protected-downloads");
+
+test(
+  "`rivulet get` finishes a released download that has a password, with nobody online",
+  UNLESS_STUCK,
+  async (t) => {
+    const { url } = await runningServer(t);
+    const { link, files } = guarded.folder;
+    const out = plant(t, files);
+    const args = ["get", link, "--out", out, "--signal", url, "--password", guarded.password];
+    const { status, stderr } = await startCli(t, args).ended;
+    assert.equal(status, 0, stderr);
+    assert.ok(readFileSync(join(out, "notes.txt")).equals(guarded.notes));
+  },
+);
+
+test(
+  "a mistyped password does not lock the right one out of a released page's copy",
+  UNLESS_STUCK,
+  async (t) => {
+    const { stage, page } = await pageWith(t, guarded.opfs.files);
+    for (const password of ["mistyped", guarded.password]) {
+      const text = await page.evaluate(
+        async (link, options) => {
+          const share = await window.receive(link, options);
+          await share.done;
+          const text = await (await share.file(0))?.text();
+          await share.stop();
+          return text;
+        },
+        guarded.opfs.link,
+        { signal: stage.signalUrl, password },
+      );
+      assert.equal(text, Buffer.from(guarded.notes).toString());
+    }
+  },
+);
+
+async function pageWith(t: TestContext, files: Files) {
+  const stage = await openShareStage();
+  t.after(() => stage.close());
+  const { page } = await stage.open();
+  for (const [path, bytes] of Object.entries(files)) {
+    stage.origin.files.set(`/${path}`, bytes);
+    await page.evaluate(copyToOpfs, path);
+  }
+  return { stage, page };
+}
 
 /** The sender's key ended with its process. A receiver whose parts are complete can give the share all the same. */
 async function startSeeder(t: TestContext, signal: string) {
