@@ -61,6 +61,30 @@ test("a receiver sees name and size, declines, then accepts, and gets the file u
   assert.deepEqual([...sender.errors, ...errors], []);
 });
 
+test("once the sender has left, the browser's copy opens only with its password", async (t) => {
+  const { url } = await site(t);
+  const sender = await visit(t, url);
+  const link = await sender.page.evaluate(`import("/sdk/share.js").then(async ({ share }) => {
+    const options = { signal: document.querySelector("rivulet-share").getAttribute("signal"), password: "right" };
+    return (await share([new File(["1", "2"], "a.txt"), new File(["3"], "secret.txt")], options)).link;
+  })`);
+  const { page, errors } = await visit(t, link as string);
+  const enter = async (password: string) => {
+    await (await page.waitForSelector(">>> #password", { visible: true }))?.type(password);
+    await click(page, "Open");
+  };
+  await enter("right");
+  await click(page, "Accept");
+  await shows(page, /All here/);
+  await sender.page.close();
+  await page.reload();
+  await enter("wrong");
+  assert.doesNotMatch(await shows(page, /Wrong password/), /secret/);
+  await enter("right");
+  await shows(page, /All here.*secret/s);
+  assert.deepEqual(errors, []);
+});
+
 test("the element has the page's font, colours and texts, and none of its other styles", async (t) => {
   const css = `body { font-family: monospace; --rivulet-accent: rgb(120, 0, 200) } button, .button { display: none }
     rivulet-share::part(button primary) { border-radius: 3px }`;

@@ -6,6 +6,7 @@ import { parseContentId } from "#sdk/base/ids.ts";
 import { createSigner, keyFingerprint } from "#sdk/platform/secure/keys.ts";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
 import { FileSink } from "#sdk/share/terminal/file-sink.ts";
+import { unlock } from "#sdk/share/transfer/key-check.ts";
 import { encodeManifest, ShareManifest } from "#sdk/share/transfer/share-manifest.ts";
 import { bytesFor, type Given, piecesOf, streamOf } from "../../../contracts/share-bytes.ts";
 import { write, writeBytes } from "../../../contracts/share-sink.ts";
@@ -30,7 +31,8 @@ async function visit(folder: string, id: string, given: readonly Given[]): Promi
   const description = new ShareManifest(parseContentId(id), await keyFingerprint(signer.publicKey));
   await description.signListing(new FileStream(stream.files), signer);
   const sink = await FileSink.open(folder, id);
-  await sink.writeManifest(encodeManifest(description) as Uint8Array);
+  const { keyCheck } = await unlock(undefined, { prove: async () => new Uint8Array(32) });
+  await sink.writeManifest(Buffer.concat([keyCheck, encodeManifest(description) as Uint8Array]));
   await sink.open(stream);
   return sink;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemorySink } from "../../../support/share/memory-disk.ts";
-import { inLab, someBytes } from "../../../support/share/share-lab.ts";
+import { inLab, type ShareLab, someBytes } from "../../../support/share/share-lab.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 /** The first bytes of messages. */
@@ -33,6 +33,37 @@ test("the stored manifest is not replaced by a shorter one when peers are faster
     await second.done;
     // Without `stop`, as after a crash of the browser.
     assert.deepEqual(sink.stored, stored);
+  }));
+
+/** Receives a share with a password into a sink, and stops both sides. */
+async function storedWithPassword(lab: ShareLab) {
+  const sender = await lab.send({ "secret.bin": someBytes(100_000) }, { password: "right" });
+  const first = await lab.receive(sender.token, { password: "right" });
+  await first.done;
+  await Promise.all([first.stop(), sender.stop()]);
+  return { token: sender.token, sink: first.sink };
+}
+
+test("a stored copy opens only with its password, also by a link that claims to need none, and stays whole", () =>
+  inLab(async (lab) => {
+    const { token, sink } = await storedWithPassword(lab);
+    const stored = sink.stored?.slice();
+    const unprotected = Buffer.from(token, "base64url").fill(0x10, 0, 1).toString("base64url");
+    for (const link of [token, unprotected])
+      await assert.rejects(lab.receive(link, { sink, password: "wrong" }), { code: "password-wrong" });
+    assert.deepEqual(sink.stored, stored);
+    await (await lab.receive(token, { sink, password: "right" })).done;
+  }));
+
+test("a damaged key check value neither locks the right password out, nor lets a wrong one in", () =>
+  inLab(async (lab) => {
+    const { token, sink } = await storedWithPassword(lab);
+    const stored = sink.stored as Uint8Array;
+    stored[10] = (stored[10] as number) ^ 1;
+    const wrong = await lab.receive(token, { sink, password: "wrong" });
+    assert.deepEqual(wrong.files, []);
+    await wrong.stop();
+    await (await lab.receive(token, { sink, password: "right" })).done;
   }));
 
 test("a piece that was damaged on a receiver's disk is reported and not uploaded", () =>

@@ -76,8 +76,8 @@ const MAX_UNUSED_MS = 14 * 24 * 60 * minute;
 
 /**
  * Receives the files of a share URL, or resumes an earlier download.
- * @throws RivuletError `bad-link`, `password-needed`, `bad-option`, `insecure-context`, `unsupported-browser`,
- * `share-open-elsewhere`, `worker-unavailable`.
+ * @throws RivuletError `bad-link`, `password-needed`, `password-wrong` (if this browser has a copy), `bad-option`,
+ * `insecure-context`, `unsupported-browser`, `share-open-elsewhere`, `worker-unavailable`.
  */
 export async function receive(link: string, options: ReceiveOptions): Promise<ReceivedShare> {
   const settings = checkOptions(options, RECEIVE_OPTIONS);

@@ -1,3 +1,4 @@
+import { concatBytes } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { asRivuletError, RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
@@ -8,6 +9,7 @@ import { deferred, sleep, within } from "../../platform/timers.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
 import type { FileStream, SharedFile } from "../format/file-stream.ts";
 import { readShareToken } from "../format/link.ts";
+import { unlock } from "./key-check.ts";
 import { deriveShareKeys, type ShareKeys } from "./keys.ts";
 import { recoverFromLosses } from "./loss-recovery.ts";
 import { ManifestExchange } from "./manifest-exchange.ts";
@@ -43,7 +45,8 @@ export interface ReceivingShare<Sink extends ShareSink> extends RunningShare {
 
 /**
  * Starts or resumes a download.
- * @throws RivuletError `bad-link`, `password-needed`, `insecure-context`, and what `openSink` throws.
+ * @throws RivuletError `bad-link`, `password-needed`, `password-wrong` (for a stored copy), `insecure-context`, and what
+ * `openSink` throws.
  */
 export async function receiveShare<Sink extends ShareSink>(
   options: ReceiveOptions<Sink>,
@@ -79,8 +82,8 @@ class Receiver<Sink extends ShareSink> {
   readonly #pieces: ReceiverPieces;
   readonly #done: Promise<void>;
   #settleDone!: { readonly resolve: () => void; readonly reject: (error: unknown) => void };
-  /** Settles when the manifest of an earlier visit is read. */
-  readonly #restored: Promise<void>;
+  /** Resolves with the key check value when the manifest of an earlier visit is read. */
+  readonly #restored: Promise<Uint8Array>;
   readonly #connected: Promise<SwarmSession>;
   #swarm: SwarmSession | undefined;
   #storeTimer: ReturnType<typeof setTimeout> | undefined;
@@ -134,16 +137,16 @@ class Receiver<Sink extends ShareSink> {
       return Object.assign(running, { sink: await this.#sink });
     }
     this.#disconnect();
-    if (restored.status === "rejected") throw restored.reason;
-    await (await this.#sink).close().catch(() => undefined);
-    throw (connected as PromiseRejectedResult).reason;
+    await this.#sink.then((sink) => sink.close()).catch(() => undefined);
+    throw restored.status === "rejected" ? restored.reason : (connected as PromiseRejectedResult).reason;
   }
 
-  async #restoreManifest(): Promise<void> {
+  async #restoreManifest(): Promise<Uint8Array> {
     const sink = await this.#sink;
-    const stored = await sink.readManifest().catch(() => undefined);
-    if (stored) this.#isAccepted = true;
-    await this.#exchange.restore(stored);
+    const { manifest, keyCheck } = await unlock(await sink.readManifest().catch(() => undefined), this.#keys);
+    if (manifest) this.#isAccepted = true;
+    await this.#exchange.restore(manifest);
+    return keyCheck;
   }
 
   async #connect(): Promise<SwarmSession> {
@@ -252,9 +255,9 @@ class Receiver<Sink extends ShareSink> {
   async #storeManifest(): Promise<void> {
     clearTimeout(this.#storeTimer);
     this.#storeTimer = undefined;
-    const bytes = this.#isAccepted && encodeManifest(this.#manifest);
-    const sink = await this.#sink.catch(() => undefined);
-    if (bytes) await sink?.writeManifest(bytes).catch(() => undefined);
+    const keyCheck = await this.#restored.catch(() => undefined);
+    const bytes = keyCheck && this.#isAccepted && encodeManifest(this.#manifest);
+    if (bytes) await (await this.#sink).writeManifest(concatBytes([keyCheck, bytes])).catch(() => undefined);
   }
 
   /** Tells the user when everything is here as it was shared, but the sender has newer files. */

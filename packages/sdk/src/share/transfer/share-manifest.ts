@@ -22,6 +22,7 @@ import {
   writeShareMessage,
 } from "../format/messages.ts";
 import { type Remainder, readRemainder, writeRemainder } from "../format/remainder.ts";
+import { withoutKeyCheck } from "./key-check.ts";
 import { importShareKey } from "./keys.ts";
 
 /** What a listing has before the list itself. */
@@ -248,7 +249,7 @@ export async function restoreManifest(manifest: ShareManifest, stored: Uint8Arra
 
 /** The files of a stored manifest, without a check of its signature; undefined when it is damaged. */
 export function storedFiles(stored: Uint8Array): FileStream | undefined {
-  const [listing] = storedParts(stored);
+  const [listing] = storedParts(withoutKeyCheck(stored));
   return listing && attempt(() => readListing(listing.subarray(LISTING_HEAD_BYTES)));
 }
 
