@@ -52,6 +52,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^Intl\.Segmenter in share\/element\/files\/file-name/, "behind a feature test"],
   [/^Navigator\.share in share\/element\/sender\/link-view/, "behind a feature test"],
   [/^StorageManager\.getDirectory in share\/element\/receiver\/has-disk/, "in a try"],
+  [/^(StorageManager|FileSystem\w+)\.\w+ in share\/browser\/discard-all/, "in a caught promise"],
   [/^\?\.getAsFileSystemHandle in share\/browser\/selected-files/, "called with ?."],
   [/^StorageManager\.estimate in platform\/store\//, "in a try; `quotaBytes` alone then limits the store"],
   [/^\?\.(storageBuckets|indexedDB) in platform\/store\/quota-probe/, "behind a feature test"],

@@ -18,6 +18,7 @@ import {
   shows,
 } from "../../support/share/element-page.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
+import { waitFor } from "../../support/wait-for.ts";
 import { DIST, site, visit } from "./support/element-site.ts";
 
 const NAME = "Urlaub Zürich 1.bin";
@@ -82,6 +83,29 @@ test("once the sender has left, the browser's copy opens only with its password"
   assert.doesNotMatch(await shows(page, /Wrong password/), /secret/);
   await enter("right");
   await shows(page, /All here.*secret/s);
+  assert.deepEqual(errors, []);
+});
+
+test("forget() discards received shares: a closed one, and one that another tab has open", async (t) => {
+  const { url } = await site(t);
+  const { page, errors } = await visit(t, url);
+  const stored = `(async () => {
+    const shares = await (await navigator.storage.getDirectory()).getDirectoryHandle("rivulet-share");
+    return (await Array.fromAsync(shares.keys())).length;
+  })()`;
+  for (const { link } of [await send(t, url), await send(t, url)]) {
+    await page.goto("about:blank");
+    await page.goto(link);
+    await click(page, "Accept");
+    await shows(page, /All here/);
+  }
+  assert.equal(await page.evaluate(stored), 2);
+  const other = await page.browserContext().newPage();
+  await other.goto(url);
+  await other.evaluate(`import("/sdk/lazy.js").then(({ forget }) => forget())`);
+  await waitFor(async () => (await other.evaluate(stored)) === 0);
+  await page.bringToFront();
+  assert.doesNotMatch(await shows(page, /Deleted from this browser/), /Urlaub/);
   assert.deepEqual(errors, []);
 });
 

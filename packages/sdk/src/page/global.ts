@@ -20,7 +20,7 @@ export interface RivuletGlobal {
   controlled: Promise<boolean>;
   /** Reports the visitor's consent. With `data-consent="required"`, Rivulet does nothing until then. */
   allow(): void;
-  /** Destroys the instance, clears Rivulet's storage and unregisters its Service Worker. Other tabs continue until they are closed. */
+  /** Destroys the instance, clears Rivulet's storage, discards received shares and unregisters its Service Worker. Other tabs continue until they are closed. */
   forget(): Promise<void>;
   /** Shows or hides the debug panel. */
   panel(): Promise<void>;

@@ -5,6 +5,7 @@ import { takeEarlierLoads } from "../client/stats/earlier-loads.ts";
 import { hasRivuletName } from "../page/service-worker-name.ts";
 import { SEGMENT_INDEX } from "../platform/store/indexeddb-records.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
+import { discardAllShares } from "../share/browser/discard-all.ts";
 import { callServiceWorker } from "./service-worker-call.ts";
 
 /** A Service Worker that is busy or has died does not reply. */
@@ -12,7 +13,7 @@ const FORGET_TIMEOUT_MS = second / 5;
 
 /**
  * Undoes what was done with a visitor's consent: removes what is stored, and unregisters the
- * Service Workers that are Rivulet's alone. Other tabs continue until they are closed.
+ * Service Workers that are Rivulet's alone. Other tabs continue until they are closed, except for their received shares.
  */
 export async function forget(): Promise<void> {
   const controller = attempt(() => navigator.serviceWorker?.controller);
@@ -28,5 +29,5 @@ export async function forget(): Promise<void> {
   takeEarlierLoads();
   // Where storage is forbidden there is nothing to remove.
   attempt(() => indexedDB.deleteDatabase(SEGMENT_INDEX));
-  await clearAll().catch(() => undefined);
+  await Promise.all([clearAll().catch(() => undefined), discardAllShares()]);
 }

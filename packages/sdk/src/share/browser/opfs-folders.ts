@@ -1,5 +1,6 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
+import { SHARES } from "./discard-all.ts";
 import { nameOfError, writeProblem } from "./disk-errors.ts";
 import type { StoredShare } from "./worker-messages.ts";
 
@@ -8,7 +9,6 @@ import type { StoredShare } from "./worker-messages.ts";
  * rivulet-share/<id>/description   length of the manifest (4 bytes), then the manifest
  * rivulet-share/<id>/data/<n>      the volumes
  */
-const ROOT = "rivulet-share";
 const USED = "used";
 const USED_BYTES = 8;
 
@@ -114,7 +114,7 @@ async function rootFolder(): Promise<FileSystemDirectoryHandle> {
   } catch (cause) {
     throw noDisk(cause);
   }
-  return privateFiles.getDirectoryHandle(ROOT, { create: true });
+  return privateFiles.getDirectoryHandle(SHARES, { create: true });
 }
 
 /** The error for a browser that has no disk for this page. A full disk is another error. */

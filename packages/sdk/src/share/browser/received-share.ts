@@ -3,6 +3,7 @@ import { deferred } from "../../platform/timers.ts";
 import type { ReceivingShare } from "../transfer/receive.ts";
 import type { RunningShare } from "../transfer/share.ts";
 import type { ReceivedShare, SaveToOptions } from "./api.ts";
+import { onDiscardAll } from "./discard-all.ts";
 import { MemoryShareSink } from "./memory-sink.ts";
 import { OpfsShareSink } from "./opfs-sink.ts";
 import { pageShare } from "./page-share.ts";
@@ -30,7 +31,9 @@ export async function openShareSink(worker: ShareWorker, share: string): Promise
 /** Adds what a page can do with the files: read, save and archive them. */
 export function receivedShare(running: ReceivingShare<BrowserSink>, worker: ShareWorker): ReceivedShare {
   const { sink } = running;
-  const { share, end } = pageShare(running, worker);
+  const discard = () => end(running.stop(() => sink.remove()));
+  const unlisten = onDiscardAll(() => void discard().catch(() => undefined));
+  const { share, end } = pageShare(running, worker, unlisten);
   const file = async (index: number) => (running.has(index) ? sink.file(index) : undefined);
   /** Waits for the file. Undefined when the sender has lost it and everything else is here. */
   const fileWhenComplete = async (index: number) => {
@@ -43,7 +46,7 @@ export function receivedShare(running: ReceivingShare<BrowserSink>, worker: Shar
   }) as typeof share & Pick<ReceivedShare, "emptyFolders">;
   return Object.assign(withFolders, {
     done: running.done,
-    discard: () => end(running.stop(() => sink.remove())),
+    discard,
     file,
     saveTo: async (folder: FileSystemDirectoryHandle, { onRenamed }: SaveToOptions = {}) => {
       await until(running, "files", () => running.files.length > 0);

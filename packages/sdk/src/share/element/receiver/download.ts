@@ -197,6 +197,8 @@ export class Download {
     if (!this.#shown || this.#released) return;
     const { share, view } = this.#shown;
     const { progress } = share;
+    // Only `forget()` stops a share that this attempt still has.
+    if (progress.state === "stopped") return this.#end({ type: "deleted" });
     this.#troubles.showServer(progress);
     if (this.#offered) return;
     if (this.#hasOldTexts && !view.isSaving) {
