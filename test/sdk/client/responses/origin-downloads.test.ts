@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
 import { OriginDownloads } from "#sdk/client/responses/origin-downloads.ts";
-import { PageRequests } from "#sdk/client/responses/page-request.ts";
+import { type PageRequest, PageRequests } from "#sdk/client/responses/page-request.ts";
 import type { Effect, Input } from "#sdk/engine/io.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import type { Origin } from "#sdk/platform/origin/port.ts";
@@ -18,6 +18,7 @@ type Fetch = Extract<Effect, { type: "fetch-origin" }>;
 interface Stage {
   readonly server: TestOrigin;
   readonly downloads: OriginDownloads;
+  readonly requests: PageRequests;
   readonly inputs: Input[];
   /** Starts a fetch and waits for this many inputs. */
   run(range: Partial<Fetch>, inputs: number): Promise<void>;
@@ -35,6 +36,19 @@ const MADE_UP: Fetch = {
   reason: "no-peers",
 };
 
+/** A page's request for the first resource, which keeps no response for itself. */
+function waitingFor(url: string): PageRequests {
+  const requests = new PageRequests();
+  const end = Number.POSITIVE_INFINITY;
+  const request = { resource: 0, request: { url }, plan: { range: { start: 0, end } }, position: end };
+  requests.add({
+    ...request,
+    attachFallback: () => undefined,
+    noteSource: () => undefined,
+  } as unknown as PageRequest);
+  return requests;
+}
+
 async function withStage(run: (stage: Stage) => Promise<void>, make?: () => Origin): Promise<void> {
   const server = await startTestOrigin({ files: new Map([[PATH, BYTES]]) });
   const manifest = await manifestIndexOf({ "a.bin": BYTES }, `${server.url}/files/`);
@@ -45,10 +59,11 @@ async function withStage(run: (stage: Stage) => Promise<void>, make?: () => Orig
     inputs.push(one);
     wake();
   };
+  const requests = waitingFor(manifest.listedUrl(0));
   const downloads = new OriginDownloads({
     origin,
     manifest,
-    requests: new PageRequests(),
+    requests,
     has: () => false,
     read: async () => undefined,
     statistics: {
@@ -72,7 +87,7 @@ async function withStage(run: (stage: Stage) => Promise<void>, make?: () => Orig
     return until(count);
   };
   try {
-    await run({ server, downloads, inputs, run: begin, until });
+    await run({ server, downloads, requests, inputs, run: begin, until });
   } finally {
     downloads.close();
     await server.close();
@@ -105,6 +120,13 @@ test("a whole resource is requested without a range, and comes piece by piece", 
       server.log.requests().map(({ range }) => range),
       [undefined],
     );
+  }));
+
+test("a fetch whose page request has ended meanwhile is not sent", () =>
+  withStage(async ({ server, inputs, run, requests }) => {
+    for (const request of requests.of(0)) requests.delete(request);
+    await run({}, 1);
+    assert.deepEqual([types(inputs), server.log.requests()], [["origin-done"], []]);
   }));
 
 test("a run of pieces is requested as their range, the last one as long as it is", () =>
@@ -238,7 +260,7 @@ test("each response is measured from its request to its end, however it ends, an
     const downloads = new OriginDownloads({
       origin,
       manifest,
-      requests: new PageRequests(),
+      requests: waitingFor(manifest.listedUrl(0)),
       has: () => false,
       read: async () => undefined,
       statistics: {

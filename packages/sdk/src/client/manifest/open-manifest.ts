@@ -92,7 +92,6 @@ export class OpenManifest {
     this.#predictor = parts.predictor ?? new SegmentPredictor(manifest.geometry);
     this.origin = new OriginDownloads({
       origin: parts.origin,
-      needsLogin: parts.options.authHeaders !== undefined,
       manifest,
       requests,
       has: (piece) => engine.has(piece),
