@@ -19,18 +19,21 @@ test("a file that a released page stored in IndexedDB is not fetched again", asy
   assert.equal(origin.log.bytes("/film.bin"), 0);
 });
 
-test("the Service Worker serves that file while the origin is down", async (t) => {
+test("the Service Worker serves that file after a probe", async (t) => {
   const { page, origin, signalUrl } = await returningVisitor(t);
   origin.files.set(
     "/rivulet-sw.js",
     readFileSync(new URL("../../packages/sdk/dist/rivulet-sw.js", import.meta.url)),
   );
-  origin.faults.set("/film.bin", { status: 503 });
   origin.files.set("/worker.html", Buffer.from(blankPage(signalUrl, 'data-worker="/rivulet-sw.js"')));
   await page.goto(`${origin.url}/worker.html`);
   await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
-  await page.evaluate("Rivulet.current.ready");
+  await page.evaluate("Rivulet.controlled");
   assert.ok((await page.evaluate("fetch('/film.bin').then((got) => got.text())")) === film);
+  assert.deepEqual(
+    origin.log.requests("/film.bin").map(({ range }) => range),
+    ["bytes=0-0"],
+  );
 });
 
 test("window.Rivulet, its instance and its statistics have the released members", async (t) => {

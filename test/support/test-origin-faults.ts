@@ -1,7 +1,11 @@
+import { isLastByteProbe } from "./test-origin-log.ts";
+
 /** What goes wrong with the requests for one path; several things may. */
 export interface Fault {
   /** How many requests it affects; all when absent. */
   readonly times?: number;
+  /** A probe for the last byte is not affected, so that peers may serve the file. */
+  readonly exceptProbes?: boolean;
   /** The fault of later requests. */
   readonly afterwards?: Fault;
   /** Respond with this status and no content. */
@@ -25,10 +29,10 @@ export interface Fault {
 }
 
 /** The fault of this request, which counts as one of its `times`. `"*"` is for paths without a fault of their own. */
-export function takeFault(faults: Map<string, Fault>, path: string): Fault {
+export function takeFault(faults: Map<string, Fault>, path: string, range?: string): Fault {
   const name = faults.has(path) ? path : "*";
   const fault = faults.get(name);
-  if (!fault) return {};
+  if (!fault || (fault.exceptProbes && isLastByteProbe(range))) return {};
   if (fault.times !== undefined) {
     if (fault.times > 1) faults.set(name, { ...fault, times: fault.times - 1 });
     else if (fault.afterwards) faults.set(name, fault.afterwards);

@@ -18,6 +18,12 @@ export interface LoggedRequest {
   closed: boolean;
 }
 
+/** Whether a Range header is that of a probe for a file's last byte, which also names the byte after it. */
+export function isLastByteProbe(range: string | undefined): boolean {
+  const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(range ?? "") ?? [];
+  return Number(first) > 0 && Number(last) === Number(first) + 1;
+}
+
 /** The newest requests are listed one by one; the sums cover all since the last reset. */
 const MAX_LISTED = 10_000;
 
@@ -32,9 +38,10 @@ export class RequestLog {
     if (this.#requests.length > MAX_LISTED) this.#requests.shift();
   }
 
-  /** Bytes of a body went out. */
+  /** Bytes of a body went out. The sums are of downloads, so they leave out a probe's single byte. */
   sent(request: LoggedRequest, bytes: number): void {
     request.bytes += bytes;
+    if (request.bytes === 1 && isLastByteProbe(request.range)) return;
     this.#bytes.set(request.path, (this.#bytes.get(request.path) ?? 0) + bytes);
     this.#sizes.set(request.path, request.sizeBytes);
   }
@@ -44,6 +51,11 @@ export class RequestLog {
     return path === undefined
       ? [...this.#requests]
       : this.#requests.filter((request) => request.path === path);
+  }
+
+  /** The same without the probes for a last byte. */
+  downloads(path?: string): readonly LoggedRequest[] {
+    return this.requests(path).filter(({ range }) => !isLastByteProbe(range));
   }
 
   /** Body bytes that went out for a path, or for all of them. */

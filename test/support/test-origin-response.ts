@@ -44,7 +44,7 @@ export async function answer(site: Site, request: IncomingMessage, response: Ser
   response.once("close", () => {
     entry.closed = true;
   });
-  const fault = takeFault(site.faults, path);
+  const fault = takeFault(site.faults, path, headers.range);
   const pace = site.paceOf?.(request) ?? site.pace;
   await fault.until;
   await pace.latency(site.closing);

@@ -38,11 +38,12 @@ describe("an origin in trouble", () => {
     }),
   );
 
-  fullTest("that is gone is made up for by one peer that has everything", () =>
+  fullTest("that only confirms its files is made up for by one peer that has everything", () =>
     withStage({}, async (stage) => {
       const seeder = await stage.open();
       assertRight(stage, await fetchAll(seeder, NAMES));
-      for (const name of NAMES) stage.origin.faults.set(`/assets/${name}`, { down: true });
+      for (const name of NAMES)
+        stage.origin.faults.set(`/assets/${name}`, { down: true, exceptProbes: true });
       const before = stage.originBytes();
       const viewer = await stage.open();
       await waitForStats(viewer, ({ peers }) => peers.length === 1);
@@ -52,7 +53,7 @@ describe("an origin in trouble", () => {
     }),
   );
 
-  it("gets no request on a second visit: the pieces come from IndexedDB, verified again", () =>
+  it("sends no file on a second visit: the pieces come from IndexedDB, verified again", () =>
     withStage({}, async (stage) => {
       const viewer = await stage.open();
       assertRight(stage, await fetchAll(viewer, NAMES));
@@ -60,7 +61,7 @@ describe("an origin in trouble", () => {
       const before = stage.originBytes();
       await viewer.page.reload();
       assertRight(stage, await fetchAll(viewer, NAMES));
-      assert.equal(stage.originBytes(), before, "not a byte left the origin");
+      assert.equal(stage.originBytes(), before, "only probes reached the origin");
       assert.equal((await stats(viewer)).storeBytes, stage.totalBytes);
     }));
 

@@ -34,7 +34,7 @@ describe("a super peer on Node", () => {
   }
 
   async function withoutOrigin(run: () => Promise<void>): Promise<void> {
-    for (const name of NAMES) stage.origin.faults.set(`/assets/${name}`, { down: true });
+    for (const name of NAMES) stage.origin.faults.set(`/assets/${name}`, { down: true, exceptProbes: true });
     try {
       await run();
     } finally {
@@ -42,7 +42,7 @@ describe("a super peer on Node", () => {
     }
   }
 
-  it("gives a page everything when the site's files cannot be reached, and ends when it is told", async (context) => {
+  it("gives a page everything when the origin only confirms its files, and ends when it is told", async (context) => {
     const { folder, manifest } = site(context);
     const seeder = seed(context, folder, manifest);
     await seeder.said(/Seeding 1\.30 MB of 1\.30 MB/);

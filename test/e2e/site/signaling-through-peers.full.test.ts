@@ -30,7 +30,8 @@ describe("a viewer that the signaling server introduced to one other", () => {
     const { peers } = await waitForStats(c, ({ peers, tracker }) => peers.length === 2 && tracker !== "up");
     assert.deepEqual(peers.map(({ peer }) => peer).sort(), [idOfA, idOfB].sort());
 
-    for (const name of Object.keys(SIZES)) stage.origin.faults.set(`/assets/${name}`, { down: true });
+    for (const name of Object.keys(SIZES))
+      stage.origin.faults.set(`/assets/${name}`, { down: true, exceptProbes: true });
     const sentBefore = stage.originBytes();
     assertRight(stage, await fetchAll(c, Object.keys(SIZES)));
     const figures = await stats(c);

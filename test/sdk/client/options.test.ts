@@ -48,6 +48,7 @@ const BAD: Readonly<Record<keyof RivuletOptions, readonly unknown[]>> = {
   searchable: ["on", 1, null],
   seedWatched: ["on", 1, null, "/video/", ["video/"], ["/video/*"], ["/video/?v=2"], [""], [1]],
   fileSwarms: ["on", 1, null],
+  shareBehindLogin: ["on", 1, null],
   token: [null, 5, {}, true, ["token"]],
   iceServers: badIce,
   iceTransportPolicy: ["", "none", "ALL", true, null],

@@ -19,8 +19,8 @@ const PATIENT = { options: { patienceMs: 60_000 } };
 async function compressingSite(t: TestContext) {
   const site = await openVirtualSite(t, { "model.json": FILE }, { compress: true });
   const { log } = site.origin;
-  const requests = () => log.requests(PATH).map(({ method, range }) => range ?? method);
-  const sentBytes = () => log.requests(PATH).reduce((sum, { bytes }) => sum + bytes, 0);
+  const requests = () => log.downloads(PATH).map(({ method, range }) => range ?? method);
+  const sentBytes = () => log.downloads(PATH).reduce((sum, { bytes }) => sum + bytes, 0);
   /** A visitor that has this range of the file. */
   const holder = async (range: string) => {
     const { rivulet } = site.visit();
@@ -46,7 +46,7 @@ test("a peer uploads little more than the gzipped file, and the origin is only a
   assert.deepEqual(await waitFor(requests, { until: ({ length }) => length > 0 }), ["HEAD"]);
 });
 
-test("a player's segment of any media type costs no probe", async (t) => {
+test("a player's segment of any media type costs no HEAD request", async (t) => {
   const { visit, holder, requests } = await compressingSite(t);
   await holder("0-524287");
   const { rivulet } = visit(PATIENT);

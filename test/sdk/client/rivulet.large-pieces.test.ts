@@ -26,7 +26,7 @@ async function openFilm(t: TestContext) {
     await rivulet.ready;
     return rivulet;
   };
-  return { origin, viewer, ranges: () => origin.log.requests("/film.mp4").map(({ range }) => range) };
+  return { origin, viewer, ranges: () => origin.log.downloads("/film.mp4").map(({ range }) => range) };
 }
 
 async function load(

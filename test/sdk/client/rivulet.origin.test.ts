@@ -158,7 +158,8 @@ for (const [trouble, status] of [
   test(`a slow peer completes the rest of a response if the origin ${trouble}, also for a later request`, async (t) => {
     const listed = bytesOf(MIB);
     const { origin, network, visit } = await openVirtualSite(t, { "a.zip": listed });
-    await bytesIn(await visit().rivulet.fetch("/a.zip"));
+    // A check at the failing origin would withhold the file.
+    await bytesIn(await visit({ options: { shareBehindLogin: true } }).rivulet.fetch("/a.zip"));
     network.link = { latencyMs: 200, bytesPerSecond: MIB / 8 };
     const { rivulet } = visit();
     await peersHave(rivulet, "/a.zip", 0, MIB);
@@ -212,7 +213,7 @@ test("where Range needs a preflight, another origin gets the page's own range, a
   await waitFor(() => rivulet.stats.originBytes > 0);
   assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
   assert.deepEqual(
-    site.origin.log.requests("/video.bin").map((request) => request.range),
-    [range, undefined],
+    site.origin.log.requests("/video.bin").map((request) => request.range ?? request.method),
+    [range, "GET", "HEAD"],
   );
 });

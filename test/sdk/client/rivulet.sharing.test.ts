@@ -136,7 +136,7 @@ for (const [patienceMs, reachedAt, welcomedAt] of [
     await rivulet.ready;
     const response = rivulet.fetch("/video.bin");
     assert.deepEqual(await bytesIn(await response), VIDEO);
-    assert.deepEqual(origin.log.requests("/video.bin"), []);
+    assert.deepEqual(origin.log.downloads("/video.bin"), []);
   });
 
 test("a visitor who knows one other is introduced to the third by it, with the tracker gone", async (t) => {

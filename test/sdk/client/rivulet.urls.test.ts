@@ -44,7 +44,7 @@ test("a look-alike on another host or with a query gets its own bytes, whole and
   assert.deepEqual(suggested, ["mirrors", "ignoreQuery"]);
 });
 
-test("a declared mirror and version come from peers, without a request", async (t) => {
+test("a declared mirror and version come from peers, without a download", async (t) => {
   const { visit } = await openVirtualSite(t);
   const host = await secondHost(t, "/cdn/video.bin", VIDEO);
   const first = visit();
@@ -68,7 +68,7 @@ test("what peers lack is requested by the URL of each request", async (t) => {
   await bytesIn(await rivulet.fetch("/video.bin?v=2", { headers: { range: "bytes=0-9" } }));
   assert.deepEqual([...new Set(urls.splice(0))], ["/video.bin?v=2"]);
   await bytesIn(await rivulet.fetch("/video.bin"));
-  assert.deepEqual([...new Set(urls)], ["/video.bin"]);
+  assert.deepEqual([...new Set(urls)].sort(), ["/rivulet.json", "/video.bin"]);
 });
 
 test("exclude means the listed path, whichever mirror is asked", async (t) => {

@@ -32,6 +32,7 @@ test("there is a vector for every type of frame", () => {
     0x12,
     0x13,
     0x14,
+    0x16,
     0x19,
     0x1a,
     0x1b,

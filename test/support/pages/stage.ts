@@ -27,6 +27,7 @@ export interface StageOptions {
   /** The pace for this request's client; undefined means the common one. */
   readonly paceOf?: TestOriginOptions["paceOf"];
   readonly ranges?: boolean;
+  readonly admits?: TestOriginOptions["admits"];
   /** Whether the origin compresses text, as a CDN does. */
   readonly compress?: boolean;
   /** False: there is no signaling server at the URL that pages are given. */
@@ -117,6 +118,7 @@ export async function openStage(options: StageOptions): Promise<Stage> {
   const signalUrl = server?.url ?? "ws://127.0.0.1:9";
   const origin = await startTestOrigin({
     ...(options.cacheControl && { cacheControl: options.cacheControl }),
+    ...(options.admits && { admits: options.admits }),
     files,
     mounts: { "/sdk/": sdkDir },
     latencyMs,

@@ -109,6 +109,7 @@ const clientRules = (): readonly Rule[] => [
   optional(["streamId", (given) => typeof given === "function", "a function that names a playlist's stream"]),
   flag("searchable"),
   flag("fileSwarms"),
+  flag("shareBehindLogin"),
   ["debug", (given) => typeof given === "string", 'namespaces such as "origin, response", or "*"'],
   flag("upload"),
   [

@@ -39,6 +39,11 @@ export interface RivuletOptions {
    * `store` to `memory`.
    */
   readonly authHeaders?: readonly string[] | undefined;
+  /**
+   * True: the page also uploads listed files that the origin serves only with a login. It is for a site whose visitors may all
+   * have every listed file. Anybody who knows a file's hashes can then get it from a peer, so keep the manifest behind the login.
+   */
+  readonly shareBehindLogin?: boolean;
   /** STUN and TURN servers besides the signaling server's. They disable NAT detection. The attribute takes STUN URLs. */
   readonly iceServers?: readonly RTCIceServer[];
   /** `relay`: peers are reached through TURN servers only, and do not learn this visitor's IP address. */
@@ -165,6 +170,7 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   gateways: [],
   token: "",
   authHeaders: undefined,
+  shareBehindLogin: false,
   iceServers: [],
   iceTransportPolicy: "all",
   store: "indexeddb",

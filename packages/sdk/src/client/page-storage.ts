@@ -14,6 +14,8 @@ export const STORED_ENTRIES = [
   "origin bandwidth",
   "manifest parts",
   "prefetched",
+  "confirmed files",
+  "played tracks",
   "segments",
   "watched",
   "tracker out of reach",

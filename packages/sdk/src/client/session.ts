@@ -22,6 +22,9 @@ import type { SessionParts } from "./session-parts.ts";
 import { afterSetup, waitForSetup } from "./setup-wait.ts";
 import { OriginLedger } from "./stats/ledger.ts";
 import { type RivuletStats, statsOf } from "./stats/statistics.ts";
+import type { ConfirmedHead } from "./validation/confirmation.ts";
+import { RecentRecords } from "./validation/recent-records.ts";
+import { checksFiles } from "./validation/upload-checks.ts";
 
 /**
  * Above this rate, in bytes per second, pacing is left to the data channels: a receiver whose page is busy looks like a
@@ -73,6 +76,7 @@ export class Session implements PluginSession {
           ? superPeerTimeoutMs(options)
           : Math.max(ANNOUNCE_TIMEOUT_MS, minDiscoveryStepMs(options)),
       guarded: options.authHeaders !== undefined,
+      checksFiles: checksFiles(options),
       minConnectTimeoutMs: connectTimeoutMs(options),
       peersUnreachable: unreachable?.has("peers") ?? false,
     };
@@ -95,6 +99,8 @@ export class Session implements PluginSession {
     const shared = {
       ...parts,
       streams,
+      confirmed: new RecentRecords<ConfirmedHead>(parts.storage, "confirmed files"),
+      playedTracks: new RecentRecords<true>(parts.storage, "played tracks"),
       ledger: this.ledger,
       estimator: this.#estimator,
       bandwidth: () => this.bandwidth,

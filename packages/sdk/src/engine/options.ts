@@ -26,6 +26,8 @@ export interface EngineOptions {
   readonly pingAfterMs: number;
   /** Only `admitted` peers get anything, and only the tracker, which authenticates peer ids, relays signaling. */
   readonly guarded: boolean;
+  /** A file is uploaded only once the page has allowed it; see handlers/file-checks.ts. */
+  readonly checksFiles: boolean;
   /** It fetches each live segment that its peers play, and offers those to private contents too. */
   readonly seedsLive: boolean;
   /** Minor offences, such as invalid requests or unrequested chunks, before a peer is banned. */
@@ -153,6 +155,7 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   minConnectTimeoutMs: 400,
   peersUnreachable: false,
   guarded: false,
+  checksFiles: false,
   seedsLive: false,
   redialAfterMs: 30 * second,
   pingAfterMs: 10 * second,

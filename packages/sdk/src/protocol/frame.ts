@@ -20,12 +20,14 @@ import { type RequestFrame, request } from "./frames/request.ts";
 import { type RosterFrame, roster } from "./frames/roster.ts";
 import { type SuggestFrame, suggest } from "./frames/suggest.ts";
 import { checkSize, type FrameCodec, FrameReader, FrameWriter, malformed } from "./frames/wire.ts";
+import { type WithheldFrame, withheld } from "./frames/withheld.ts";
 
 /** Every frame that peers send over their data channel. Each type has a file in `frames/`, with its layout. */
 export type Frame =
   | HelloFrame
   | OpenFrame
   | HaveFrame
+  | WithheldFrame
   | InterestedFrame
   | FetchingFrame
   | ExpectingFrame
@@ -54,6 +56,7 @@ const CODECS: { readonly [Type in Frame["type"]]: FrameCodec<Extract<Frame, { re
   hello,
   open,
   have,
+  withheld,
   interested,
   fetching,
   expecting,

@@ -10,13 +10,13 @@ import { openVirtualSite } from "../../../support/client/virtual-site.ts";
 const PATIENT = { options: { patienceMs: 60_000, minBytesPerSecond: 1 } };
 const WRONG = bytesOf(VIDEO.length, 99);
 
-test("adopted bytes are the page's without a byte from the origin, and count as the store's", async (t) => {
+test("adopted bytes are the page's without a download from the origin, and count as the store's", async (t) => {
   const { origin, visit } = await openVirtualSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
   assert.equal(await rivulet.adopt("/video.bin", VIDEO), VIDEO.length);
   assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
-  assert.deepEqual(origin.log.requests("/video.bin"), []);
+  assert.deepEqual(origin.log.downloads("/video.bin"), []);
   assert.deepEqual([rivulet.stats.storeBytes, rivulet.stats.originBytes], [VIDEO.length, 0]);
   assert.ok(of("piece").every(({ source }) => source.from === "store"));
   assert.equal(of("piece").length, 9);
@@ -34,7 +34,7 @@ test("what one visitor adopted another gets from it", async (t) => {
   await sleep(250);
   assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
   assert.equal(second.rivulet.stats.peerBytes, VIDEO.length);
-  assert.deepEqual(origin.log.requests("/video.bin"), []);
+  assert.deepEqual(origin.log.downloads("/video.bin"), []);
 });
 
 test("of a part of a resource the whole pieces are adopted, and once", async (t) => {
@@ -146,7 +146,7 @@ test("what the store has not confirmed is unsaved, and another page adopts all o
     unsaved.map(({ bytes }) => bytes.length),
   );
   await bytesIn(await rivulet.fetch("/video.bin"));
-  assert.deepEqual(origin.log.requests("/video.bin"), []);
+  assert.deepEqual(origin.log.downloads("/video.bin"), []);
 });
 
 test("adopting keeps to the store's pace: it waits while 8 MiB are unsaved", async (t) => {

@@ -46,13 +46,13 @@ async function stage(t: TestContext, options = {}) {
     origin,
     holder,
     table: built.routeParts.map(({ id }) => `/${partPath(id)}`).join(),
-    fileRequests: () => origin.log.requests().filter(({ path }) => path !== "/rivulet.json"),
+    fileRequests: () => origin.log.downloads().filter(({ path }) => path !== "/rivulet.json"),
     reader: (options: Partial<RivuletOptions> = {}, environment: Partial<Environment> = {}) =>
       visit({ options, environment }),
   };
 }
 
-test("a page named before Rivulet runs comes from a peer with all that it loads, and the origin gets no request", async (t) => {
+test("a page named before Rivulet runs comes from a peer with all that it loads, and the origin sends none of it", async (t) => {
   const { reader, fileRequests } = await stage(t);
   const { rivulet } = reader();
   rivulet.prefetch("/next");

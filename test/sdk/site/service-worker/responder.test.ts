@@ -449,14 +449,32 @@ for (const company of [undefined, false, true])
       assert.deepEqual(ranges(), [null]);
     });
 
-test("an error for the probe is the page's when peers have only a part, and they bring a whole file", async (t) => {
-  const { lead, network, ask, ranges } = stage(t);
-  network.answer = async () => new Response("later", { status: 503 });
-  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "some", waitsForPeers: true });
-  assert.deepEqual([(await ask()).response.status, ranges(), page.asked], [503, [ONE_BYTE], []]);
-  page.availability = "all";
-  assert.deepEqual(await bytesIn((await ask()).response), VIDEO_BYTES);
-});
+for (const status of [403, 429, 500, 503, undefined])
+  test(`${status ?? "a network error"} reaches a visitor who never had the file, also a prefetched one`, async (t) => {
+    const { lead, network, heads, ask } = stage(t);
+    network.answer = async () =>
+      status ? new Response("no", { status }) : Promise.reject(new TypeError("It is down."));
+    lead("a", engine(VIDEO_BYTES, listed));
+    const outcome = () =>
+      ask().then(
+        ({ response }) => response.status,
+        () => undefined,
+      );
+    assert.equal(await outcome(), status);
+    heads.record(listed, new Headers(), { isListed: true, isCached: false });
+    assert.equal(await outcome(), status);
+  });
+
+for (const evidence of ["isConfirmed", "wasSent"])
+  test(`a file that ${evidence} outlasts an outage if peers have all of it`, async (t) => {
+    const { lead, network, heads, ask } = stage(t);
+    heads.record(listed, new Headers(), { isListed: true, isCached: false, [evidence]: true });
+    network.answer = async () => new Response("later", { status: 503 });
+    const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "some", waitsForPeers: true });
+    assert.deepEqual([(await ask()).response.status, page.asked], [503, []]);
+    page.availability = "all";
+    assert.deepEqual(await bytesIn((await ask()).response), VIDEO_BYTES);
+  });
 
 for (const control of ["max-age=0, must-revalidate", "no-cache", "no-store"])
   test(`a file with ${control} is not served stale while the origin fails`, async (t) => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isFresh, OriginHeads } from "#sdk/site/service-worker/validation.ts";
+import { isFresh } from "#sdk/client/validation/confirmation.ts";
+import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
 import { listedOf, OTHER_BYTES, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
 const listed = await listedOf(VIDEO_BYTES);

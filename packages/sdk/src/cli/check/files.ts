@@ -71,7 +71,7 @@ export async function checkStaleness(setup: Setup, manifest: SiteManifest): Prom
     warnOf(
       denied.filter((one) => !isMirrored(one)),
       "Access denied, so not compared",
-      "Unless they need a login or a signature, make them public.",
+      'Visitors share such files only as video segments. If the whole site is behind one login, set data-share-behind-login="on".',
     ),
   ];
   const mirrored = same.filter(isMirrored).length;

@@ -5,7 +5,7 @@ import { keyOf, webHost } from "../../platform/urls.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import type { BandwidthEstimator } from "../bandwidth/bandwidth-estimator.ts";
 import { later } from "../deadlines.ts";
-import type { PlainGet } from "../http.ts";
+import { isSegment, type PlainGet } from "../http.ts";
 import { Adoption } from "../responses/adoption.ts";
 import { OriginDownloads } from "../responses/origin-downloads.ts";
 import { PageRequests } from "../responses/page-request.ts";
@@ -17,6 +17,8 @@ import { type Predictor, SegmentPredictor } from "../segments/segment-predictor.
 import type { SessionParts } from "../session-parts.ts";
 import type { OriginLedger } from "../stats/ledger.ts";
 import { ManifestStatistics, type TransferHooks } from "../stats/manifest-statistics.ts";
+import { FileValidation, type FileValidationParts } from "../validation/file-validation.ts";
+import { UploadChecks, type UploadChecksParts } from "../validation/upload-checks.ts";
 import { type LiveListing, Lookup } from "./lookup.ts";
 import type { ManifestIndex } from "./manifest-index.ts";
 import { loadManifest, type ManifestFile, withCache } from "./manifest-loader.ts";
@@ -24,6 +26,8 @@ import type { ManifestSource } from "./manifest-sources.ts";
 
 export interface OpenManifestParts
   extends ManifestSource,
+    Pick<FileValidationParts, "confirmed">,
+    Pick<UploadChecksParts, "playedTracks">,
     Pick<SessionParts, "options" | "environment" | "emitter" | "debug" | "problem" | "conditions"> {
   readonly engine: RunningContent;
   readonly streams: OpenStreams;
@@ -70,6 +74,7 @@ export class OpenManifest {
   readonly #predictor: Predictor;
   readonly #track: PlayedTrack;
   readonly #responder: Responder;
+  readonly #uploads: UploadChecks;
   /** Problems of a whole server are reported once, not for each of its files. */
   readonly #reportedProblems = new Set<string>();
   /** The player that requested a segment last, until it pauses buffering. */
@@ -90,6 +95,8 @@ export class OpenManifest {
     this.statistics = statistics;
     statistics.onDelivered = parts.onDelivered;
     this.#predictor = parts.predictor ?? new SegmentPredictor(manifest.geometry);
+    const uploads = new UploadChecks({ ...parts, input });
+    this.#uploads = uploads;
     this.origin = new OriginDownloads({
       origin: parts.origin,
       manifest,
@@ -118,6 +125,7 @@ export class OpenManifest {
       origin: this.origin,
       requests,
       adoption: this.adoption,
+      validation: new FileValidation({ ...parts, uploads }),
       statistics,
       bandwidth: (playback) => estimator.origin ?? playback.line ?? parts.bandwidth(),
       onSegment: (segment, playlist) => {
@@ -185,6 +193,7 @@ export class OpenManifest {
   async respond(index: number, request: PlainGet): Promise<Response | undefined> {
     // The page may have called `destroy` meanwhile.
     if (this.#isClosed || !this.manifest.geometry.hasResource(index)) return undefined;
+    if (isSegment(request)) this.#uploads.played(index, request.range !== null);
     return this.#responder.respond(index, request);
   }
 
@@ -193,6 +202,7 @@ export class OpenManifest {
     const { url, bytes, offset = 0, isCounted, hashed } = segment;
     const resource = this.manifest.findMedia(url);
     if (resource === undefined) return false;
+    this.#uploads.played(resource, segment.offset !== undefined);
     if (bytes.byteLength === 0) {
       const isWhole = hashed?.sizeBytes === this.manifest.resource(resource).sizeBytes;
       if (isWhole && hashed.isStored) this.engine.keepSegment(resource);
@@ -246,6 +256,8 @@ export class OpenManifest {
         if (event.source.from === "peer") this.origin.peerDelivered(event.resource);
         return emitter.emit("piece", { path, bytes: event.bytes, source: event.source });
       }
+      case "check-file":
+        return void this.#uploads.check(event.resource);
       case "company":
         return this.onCompany?.(event.hasCompany);
       case "availability":
@@ -300,7 +312,10 @@ export class OpenManifest {
       const { first, count } = geometry.piecesOf(index);
       return Array.from({ length: count }, (_, at) => ({ first: first + count - 1 - at, count: 1 }));
     });
-    const runs = [...(this.#buffering ? this.#predictor.runs : []), ...fromEnd];
+    const segments = this.#buffering ? this.#predictor.runs : [];
+    for (const { first } of segments)
+      if (geometry.has(first)) this.#uploads.allow(geometry.resourceOf(first));
+    const runs = [...segments, ...fromEnd];
     this.engine.input({
       type: "prefetch",
       content,

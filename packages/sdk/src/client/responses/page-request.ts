@@ -121,6 +121,21 @@ export class PageRequest {
     return this.#hasBegun;
   }
 
+  /** True once the origin has been asked for the very response that the page requested. */
+  get hasOwnFetch(): boolean {
+    return this.#origin?.holdsBody === true;
+  }
+
+  /** True if the store or a peer has delivered the first bytes. */
+  get isBegunWithoutOrigin(): boolean {
+    return (this.#stream.firstSource?.from ?? "origin") !== "origin";
+  }
+
+  /** The origin's response, while it has sent all that the page has read. */
+  get originHead(): Response | undefined {
+    return this.#isAllFromOrigin ? this.#origin?.head : undefined;
+  }
+
   /** True for a request of the whole resource. */
   get isWhole(): boolean {
     return this.plan.status === 200;
@@ -168,8 +183,14 @@ export class PageRequest {
 
   /** The origin's file differs from the listed one. */
   originChanged(error: RivuletError): void {
-    if (this.#takesOrigin()) this.#stream.fail(error);
-    else this.#fallback?.take();
+    if (!this.leaveToOrigin(error)) this.#fallback?.take();
+  }
+
+  /** Continues with the origin's response alone, if that is possible. */
+  leaveToOrigin(error: RivuletError): boolean {
+    const isTaken = this.#takesOrigin();
+    if (isTaken) this.#stream.fail(error);
+    return isTaken;
   }
 
   /**

@@ -130,6 +130,8 @@ export class WantStream {
   readonly body: ReadableStream<Uint8Array>;
   /** Settles when the first byte can be read, or there is none; rejects with what ended the stream before that. */
   readonly started: Promise<void>;
+  /** Where the first bytes came from. */
+  firstSource: ReadyRange["source"] | undefined;
   readonly #parts: WantStreamParts;
   readonly #ready: ReadyRange[] = [];
   #want: WantId | undefined;
@@ -164,6 +166,7 @@ export class WantStream {
 
   /** The engine has these bytes for the page. */
   deliver(ready: ReadyRange): void {
+    this.firstSource ??= ready.source;
     this.#ready.push(ready);
     this.#settleStarted.resolve();
     this.#wake();

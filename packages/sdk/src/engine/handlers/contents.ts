@@ -28,10 +28,11 @@ export function onContentAdded(
   const has = (piece: number) => transfer.pieces.have.has(piece);
   const hasFiles = !geometry.isIdOnly && (!geometry.live || state.options.seedsLive);
   const gossips = state.options.gossip && !geometry.isPrivate;
+  const withheld = new Set<number>();
   state.contents.set(content, {
     transfer,
     files: hasFiles
-      ? new LocalFiles(geometry, () => (state.uploadAllowed ? transfer.pieces.have : undefined))
+      ? new LocalFiles(geometry, () => (state.uploadAllowed ? transfer.pieces.have : undefined), withheld)
       : undefined,
     origin,
     fetchers: gossips ? new OriginFetchers({ content, self: state.self }) : undefined,
@@ -43,6 +44,8 @@ export function onContentAdded(
     playing: undefined,
     viewing: undefined,
     members: idOnly?.members,
+    checks: new Map(),
+    withheld,
     newPieces: [],
     haveAt: 0,
     sentWantsVersion: 0,

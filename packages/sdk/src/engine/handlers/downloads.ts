@@ -3,6 +3,7 @@ import type { ContentId, PeerId } from "../../base/ids.ts";
 import type { ChunkFrame } from "../../protocol/frames/chunk.ts";
 import { FILE_LIST } from "../../protocol/frames/files.ts";
 import type { RejectFrame } from "../../protocol/frames/reject.ts";
+import type { WithheldFrame } from "../../protocol/frames/withheld.ts";
 import type { Payload } from "../../protocol/payload.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { Input, OriginFailure, OriginFetchId, PageWant, PieceSource, WantId } from "../io.ts";
@@ -157,12 +158,24 @@ export function onReject(state: EngineState, peer: Peer, frame: RejectFrame): vo
   // If we had cancelled the request, the chunk may have been requested again: then only the new request counts.
   if (isInFlight && chunk !== undefined) transfer?.pieces.refused(piece, chunk, peer.id);
   if (frame.reason === "busy") peer.pipeline.busy();
-  if (frame.reason === "not-had" && transfer) {
-    const { first, count } = evictedWith(transfer, piece);
-    for (let one = first; one < first + count; one++)
-      if (peer.remote(content)?.have.delete(one)) transfer.availability.change(one, -1);
-  }
+  if (frame.reason === "not-had" && transfer) forgetPieces(peer, transfer, evictedWith(transfer, piece));
   state.replan = true;
+}
+
+export function onWithheld(state: EngineState, peer: Peer, { handle, piece }: WithheldFrame): void {
+  const transfer = state.contents.get(peer.byHandle(handle).content)?.transfer;
+  if (!transfer?.geometry.has(piece)) return;
+  forgetPieces(peer, transfer, transfer.geometry.piecesOf(transfer.geometry.resourceOf(piece)));
+  state.replan = true;
+}
+
+function forgetPieces(
+  peer: Peer,
+  { content, availability }: ContentTransfer,
+  { first, count }: PieceRun,
+): void {
+  for (let piece = first; piece < first + count; piece++)
+    if (peer.remote(content)?.have.delete(piece)) availability.change(piece, -1);
 }
 
 /** A store evicts a VOD segment as a whole. Otherwise each of its pieces would be rejected in turn, and cost an origin request. */

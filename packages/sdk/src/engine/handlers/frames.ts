@@ -6,7 +6,7 @@ import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { admitsToChain, type EngineState, report, send } from "../state.ts";
 import { onBye, onHello, onViolation } from "./connections.ts";
-import { onChoke, onChunk, onReject, onUnchoke } from "./downloads.ts";
+import { onChoke, onChunk, onReject, onUnchoke, onWithheld } from "./downloads.ts";
 import { onPeers, onRoster } from "./gossip.ts";
 import { onClose } from "./opening.ts";
 import { onQueryFrame } from "./queries.ts";
@@ -63,6 +63,8 @@ function handle(state: EngineState, peer: Peer, frame: Frame, wireBytes?: number
       return onQueryFrame(peer, frame);
     case "have":
       return (isAboutFiles ? onFileList : onHave)(state, peer, frame);
+    case "withheld":
+      return onWithheld(state, peer, frame);
     case "interested":
       return (isAboutFiles ? onFileList : onInterested)(state, peer, frame);
     case "fetching":

@@ -18,7 +18,10 @@ export function openContent(state: EngineState, peer: Peer, content: ContentId):
   const have = all.growing ? all.tail(MAX_LIVE_PIECES) : all;
   const sliding = have.growing ? { first: have.first } : undefined;
   // Without uploads we advertise no pieces, or peers would wait for them.
-  const bits = (state.uploadAllowed ? have : new Bitfield(have.length, sliding)).toBytes();
+  const offered = state.uploadAllowed
+    ? Bitfield.fromBytes(have.toBytes(), have.length, sliding)
+    : new Bitfield(have.length, sliding);
+  for (const piece of open.withheld) offered.delete(piece);
   const handle = peer.open(content);
   send(state, peer.id, {
     type: "open",
@@ -27,7 +30,7 @@ export function openContent(state: EngineState, peer: Peer, content: ContentId):
     content,
     ...sliding,
     pieces: have.length,
-    bits,
+    bits: offered.toBytes(),
   });
   sendInterest(state, peer, content);
 }

@@ -31,7 +31,7 @@ export function suggestPieces(state: EngineState): number {
 /** After this long without a request, the uplink has spare capacity. */
 const SPARE_AFTER_MS = second / 2;
 
-function suggest(state: EngineState, { transfer, suggestions }: OpenContent): void {
+function suggest(state: EngineState, { transfer, suggestions, withheld }: OpenContent): void {
   const { now, options } = state;
   const { content, geometry, availability } = transfer;
   suggestions.doneAt = now;
@@ -49,7 +49,7 @@ function suggest(state: EngineState, { transfer, suggestions }: OpenContent): vo
   const trusted = served.filter(({ freeRider }) => !freeRider);
   const recipients = (trusted.length > 0 ? trusted : served).map((peer) => ({
     peer: peer.id,
-    lacks: (piece: number) => peer.wants(content, piece, true),
+    lacks: (piece: number) => peer.wants(content, piece, true) && !withheld.has(piece),
   }));
   const picks = suggestions.picker.pick(recipients, {
     budget: suggestionBudget(state, served, geometry.length(0)),

@@ -14,6 +14,7 @@ import { inRun, mergedRuns, type PieceRun } from "../../protocol/piece-run.ts";
 import { Interest, type Peer, type PeerContent } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, planOriginNow, send } from "../state.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
+import { checkWantedFiles } from "./file-checks.ts";
 import { onSegmentPiece, sendExpectations } from "./segments.ts";
 
 /*
@@ -40,7 +41,8 @@ function sendHavesAndInterest(state: EngineState, open: OpenContent): void {
   const due = open.newPieces.length > 0 && (state.now >= open.haveAt || open.transfer.complete);
   const interestChanged = open.sentWantsVersion !== wants.version && updateInterest(open);
   if (!due && !interestChanged) return;
-  const newPieces = due ? open.newPieces.splice(0).filter(() => state.uploadAllowed) : [];
+  const isOffered = (piece: number) => state.uploadAllowed && !open.withheld.has(piece);
+  const newPieces = due ? open.newPieces.splice(0).filter(isOffered) : [];
   const isCovered = interestChanged && isOnItsWay(state, open);
   if (due) open.haveAt = state.now + state.options.haveEveryMs;
   for (const peer of state.peers.values()) {
@@ -154,6 +156,7 @@ export function onInterested(state: EngineState, peer: Peer, frame: InterestedFr
   if (open && !remote.interest?.any) planOriginNow(open);
   const isFirst = remote.interest === undefined;
   remote.interest = new Interest(frame);
+  if (open) checkWantedFiles(state, open, frame.runs);
   state.suggestSoon = true;
   state.rechoke ||= !open?.viewing || (peer.choking && remote.interest.any);
   if (isFirst) state.replan = true;
@@ -192,12 +195,13 @@ export function onFetching(state: EngineState, peer: Peer, { handle, runs }: Fet
  * The runs that we are fetching from the origin. A run stays listed until its `have` is sent, or peers would fetch it
  * in between.
  */
-function fetchingRuns({ transfer, sentFetching, newPieces }: OpenContent): readonly PieceRun[] {
+function fetchingRuns({ transfer, sentFetching, newPieces, withheld }: OpenContent): readonly PieceRun[] {
   const { pieces, origin } = transfer;
   const settling = sentFetching.filter(
     (run) => pieces.isVerifying(run) || newPieces.some((piece) => inRun(run, piece)),
   );
-  return mergedRuns([...origin.active, ...settling]).slice(0, MAX_FETCHING_RUNS);
+  const promised = [...origin.active, ...settling].filter(({ first }) => !withheld.has(first));
+  return mergedRuns(promised).slice(0, MAX_FETCHING_RUNS);
 }
 
 function sameRuns(some: readonly PieceRun[], others: readonly PieceRun[]): boolean {

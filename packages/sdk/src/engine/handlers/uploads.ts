@@ -10,6 +10,7 @@ import { type UploadRequest, yields } from "../peers/upload-queue.ts";
 import { admits, type EngineState, newId, paceUploads, report, send } from "../state.ts";
 import { strike } from "./connections.ts";
 import { onLost } from "./downloads.ts";
+import { mayUpload } from "./file-checks.ts";
 import { bridgeOf } from "./sharing.ts";
 import { probeIfDue } from "./uplink-probes.ts";
 import { charge, exceedsLimits, stopAtLimits } from "./upload-limits.ts";
@@ -26,7 +27,7 @@ export function onRequest(state: EngineState, peer: Peer, frame: RequestFrame): 
   open?.suggestions.picker?.taken(peer.id, frame.piece, state.now);
   const request: UploadRequest = { content, at: state.now, ...frame };
   if (!open) return reject(state, peer, request, "not-had");
-  const { geometry, pieces } = open.transfer;
+  const { geometry } = open.transfer;
   // An honest peer may request pieces that we have evicted, or do not know yet.
   if (geometry.isGrowing && !geometry.has(frame.piece)) return reject(state, peer, request, "not-had");
   if (!geometry.has(frame.piece) || frame.offset + frame.length > geometry.length(frame.piece)) {
@@ -34,10 +35,24 @@ export function onRequest(state: EngineState, peer: Peer, frame: RequestFrame): 
     return strike(state, peer, "requested bytes past the end of a piece");
   }
   if (peer.choking) return reject(state, peer, request, "choked");
-  if (!pieces.have.has(frame.piece)) return reject(state, peer, request, "not-had");
+  enqueue(state, peer, request);
+}
+
+function enqueue(state: EngineState, peer: Peer, request: UploadRequest): void {
+  const { content, piece } = request;
+  const open = state.contents.get(content);
+  const isAllowed = open?.transfer.pieces.have.has(piece) ? mayUpload(state, open, piece) : false;
+  if (isAllowed === false) return reject(state, peer, request, "not-had");
   if (peer.uploads.waiting === 0) peer.lastReadAt = state.now;
-  if (!peer.uploads.push(request)) return reject(state, peer, request, "busy");
-  state.waiting.add(peer);
+  const isTaken = isAllowed ? peer.uploads.push(request) : peer.uploads.hold(request);
+  if (!isTaken) reject(state, peer, request, "busy");
+  else if (isAllowed) state.waiting.add(peer);
+}
+
+/** A file's check has ended, so held requests may be served or rejected. */
+export function resumeRequests(state: EngineState): void {
+  for (const peer of state.peers.values())
+    for (const request of peer.uploads.release()) enqueue(state, peer, request);
 }
 
 /** A request for a piece of the peer's file list. */

@@ -9,14 +9,16 @@ export const MAX_COPIES = 8;
 export class LocalFiles {
   readonly geometry: Geometry;
   readonly #offered: () => Bitfield | undefined;
+  readonly #withheld: ReadonlySet<number> | undefined;
   #byLocator: Map<number, number[]> | undefined;
   /** The resources before this index are known. A geometry grows before the engine is told. */
   #end: number;
 
-  /** `offered`: the pieces that we have; undefined while we may not upload. */
-  constructor(geometry: Geometry, offered: () => Bitfield | undefined) {
+  /** `offered`: the pieces that we have; undefined while we may not upload. `withheld`: exceptions from them. */
+  constructor(geometry: Geometry, offered: () => Bitfield | undefined, withheld?: ReadonlySet<number>) {
     this.geometry = geometry;
     this.#offered = offered;
+    this.#withheld = withheld;
     this.#end = geometry.indices.end;
   }
 
@@ -30,7 +32,7 @@ export class LocalFiles {
   }
 
   offers(piece: number): boolean {
-    return this.#offered()?.has(piece) ?? false;
+    return (this.#offered()?.has(piece) ?? false) && !this.#withheld?.has(piece);
   }
 
   /** The resources that may be a peer's file. */
@@ -56,7 +58,7 @@ export class LocalFiles {
     const { geometry } = this;
     const resources = new Set<number>();
     for (const piece of this.#offered() ?? [])
-      if (geometry.has(piece)) resources.add(geometry.resourceOf(piece));
+      if (geometry.has(piece) && !this.#withheld?.has(piece)) resources.add(geometry.resourceOf(piece));
     // A long list takes two frames, and a peer falls back to the origin for a segment that the first one lacks.
     if (geometry.isPrivate) return [...resources].reverse();
     return [...resources].sort((a, b) => geometry.resource(b).sizeBytes - geometry.resource(a).sizeBytes);

@@ -26,13 +26,15 @@ export class UploadQueue {
   #started: PieceRequests | undefined;
   #waiting = 0;
   readonly #reading = new Map<number, UploadRequest>();
+  /** Those whose file is being checked. */
+  #held: UploadRequest[] = [];
 
   constructor(limit: number) {
     this.#limit = limit;
   }
 
   get size(): number {
-    return this.#waiting + this.#reading.size;
+    return this.#waiting + this.#reading.size + this.#held.length;
   }
 
   get waiting(): number {
@@ -63,6 +65,16 @@ export class UploadQueue {
     else this.#pieces.push({ content, piece, requests: [request] });
     this.#waiting++;
     return true;
+  }
+
+  /** Sets a request aside until `release`. False when the queue is full. */
+  hold(request: UploadRequest): boolean {
+    return this.size < this.#limit && this.#held.push(request) > 0;
+  }
+
+  /** Removes and returns the requests that were set aside. */
+  release(): UploadRequest[] {
+    return this.#held.splice(0);
   }
 
   /** Takes the next request, which is to be read from the store. */
@@ -117,10 +129,11 @@ export class UploadQueue {
     this.#reading.clear();
     this.#pieces = [];
     this.#waiting = 0;
-    return all;
+    return [...all, ...this.release()];
   }
 
   #keep(kept: (request: UploadRequest) => boolean): void {
+    this.#held = this.#held.filter(kept);
     this.#waiting = 0;
     for (const one of this.#pieces) {
       one.requests = one.requests.filter(kept);

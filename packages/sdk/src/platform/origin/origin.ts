@@ -90,6 +90,10 @@ export class FetchOrigin implements Origin {
     return this.#options.preflightsRanges() && (this.#redirects || this.#isCrossOrigin(url));
   }
 
+  send(url: string, init: RequestInit): Promise<Response> {
+    return this.#options.fetch(marked(url), init);
+  }
+
   compression({
     url,
     sizeBytes,

@@ -78,6 +78,8 @@ export interface OriginHead {
   readonly isListed: boolean;
   /** The headers are proved to be those of the listed bytes. Older stored records lack it. */
   readonly isConfirmed?: boolean;
+  /** The origin has sent the file to a page, and the Service Worker has not seen its headers. */
+  readonly wasSent?: boolean;
   /** All headers but those of the single response: its length and its range. */
   readonly headers: readonly (readonly [name: string, value: string])[];
   /** Ms since 1970. */

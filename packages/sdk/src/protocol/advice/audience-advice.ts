@@ -1,6 +1,6 @@
 import { REASON_TEXTS } from "../signaling/reason-texts.ts";
 import type { Advice, CauseName } from "./causes.ts";
-import { fileDiffers, fileRedirected } from "./file-advice.ts";
+import { fileDiffers, fileRedirected, loginRequired } from "./file-advice.ts";
 import * as player from "./player-advice.ts";
 import * as request from "./request-advice.ts";
 import * as server from "./server-advice.ts";
@@ -41,6 +41,7 @@ const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> 
   "file-query": request.fileQuery,
   "file-unlisted": player.fileUnlisted,
   "personal-request": player.personalRequest,
+  "login-required": loginRequired,
   "file-redirected": fileRedirected,
   "file-differs": fileDiffers,
   "file-preloaded": request.filePreloaded,

@@ -24,6 +24,7 @@ export const CAUSES = [
   "file-query",
   "file-unlisted",
   "personal-request",
+  "login-required",
   "file-redirected",
   "file-differs",
   "file-preloaded",

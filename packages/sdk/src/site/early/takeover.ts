@@ -12,6 +12,7 @@ import {
   resumableBody,
 } from "../../client/bodies/resumable-body.ts";
 import type { CallerInit } from "../../client/http.ts";
+import { compareResponse } from "../../client/validation/response-match.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
 import { hasGzip } from "../../platform/gzip.ts";
 import { mayBeEdited } from "../../platform/origin/freshness.ts";
@@ -19,7 +20,6 @@ import { marked } from "../../platform/origin/mark.ts";
 import { preflightsRanges } from "../../platform/origin/range-preflight.ts";
 import { isCompressed, lacksRanges } from "../../platform/origin/responses.ts";
 import { sleep } from "../../platform/timers.ts";
-import { compareResponse } from "../response-match.ts";
 import type { Download } from "./download.ts";
 import { noteBypass } from "./large-files.ts";
 import type { LeadingTab } from "./link.ts";

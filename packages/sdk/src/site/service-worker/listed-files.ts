@@ -3,6 +3,7 @@ import { dropOldest } from "../../base/drop-oldest.ts";
 import type { ListedFileEntry, ListedFiles } from "../../client/manifest/listed-files.ts";
 import { loadOutline } from "../../client/manifest/outline.ts";
 import { UrlMap } from "../../client/manifest/url-map.ts";
+import type { Described } from "../../client/validation/response-match.ts";
 import { isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import { deleteCatalogue, readCatalogues } from "../../platform/store/listed-files.ts";
 import { keyOf, parseUrl } from "../../platform/urls.ts";
@@ -11,25 +12,16 @@ import { fetchNetwork } from "./network.ts";
 import { isPublished, isServed } from "./published-manifests.ts";
 
 /** A file that a manifest lists. */
-export interface ListedFile {
+export interface ListedFile extends Described {
   /** As it is requested. */
   readonly url: string;
-  /** As the manifest has it, for example without a version in the query. */
-  readonly listedUrl: string;
-  readonly sizeBytes: number;
   readonly pieceBytes: number;
   readonly mediaType: string | undefined;
   readonly root: Uint8Array;
   readonly hashes: Uint8Array;
   readonly manifest: string;
-  /** When the manifest was published, ms since 1970, if its origin says so. */
-  readonly publishedAt: number | undefined;
   /** Whether the origin serves the manifest that lists it now. */
   readonly isCurrent: () => Promise<boolean>;
-  /** An element with `data-rivulet` names it, by which the site's owner vouches that it matches the manifest. */
-  readonly isOptedIn: boolean;
-  /** Set for the decoded form of a file that is stored compressed: the size of that file. */
-  readonly storedBytes?: number | undefined;
 }
 
 interface KnownManifest extends ListedFiles {

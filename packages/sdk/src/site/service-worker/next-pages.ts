@@ -1,9 +1,10 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
+import { isFresh } from "../../client/validation/confirmation.ts";
 import { NEXT_PAGES } from "../../platform/store/indexeddb-records.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { KnownManifests } from "./listed-files.ts";
 import { PersistentMap } from "./persistent-map.ts";
-import { isFresh, type OriginHeads, Validation } from "./validation.ts";
+import { type OriginHeads, Validation } from "./validation.ts";
 
 /** Beyond this the oldest are dropped. */
 const MAX_PAGES = 100;

@@ -1,12 +1,13 @@
 import { isTransientStatus } from "../../base/http.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
+import { headersOf, mayBeStale } from "../../client/validation/confirmation.ts";
 import { parseContentRange } from "../../platform/origin/responses.ts";
 import { isStored } from "./body-parts.ts";
 import { LeaderSource } from "./leader-source.ts";
 import { fetchForPlayer } from "./network.ts";
 import { BEGINNING_BYTES, type FirstResponse, PlayerBody } from "./player-body.ts";
 import { type PageResponse, type ResponderParts, syntheticResponse } from "./responder.ts";
-import { headersOf, mayBeStale, Validation } from "./validation.ts";
+import { Validation } from "./validation.ts";
 
 /**
  * Responds to one range request of a `<video>` or `<audio>` with a large file. It goes to the origin as it was made, unless the

@@ -4,12 +4,13 @@ import { second } from "../../base/time.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../../client/bodies/resumable-body.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
+import { headersOf, mayBeStale } from "../../client/validation/confirmation.ts";
+import { canBeMatched } from "../../client/validation/response-match.ts";
 import { storedUrl } from "../../content/decoded-files.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
 import { resultWithin, within } from "../../platform/timers.ts";
-import { canBeMatched } from "../response-match.ts";
 import { isStored } from "./body-parts.ts";
 import { BodySources, type BodySourcesParts } from "./body-sources.ts";
 import { copiedBody } from "./copied-body.ts";
@@ -17,7 +18,7 @@ import type { KeepAlive } from "./keep-alive.ts";
 import { CHECK_PEERS_EVERY_MS, LeaderSource } from "./leader-source.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
-import { headersOf, mayBeStale, type OriginHeads, Validation } from "./validation.ts";
+import { type OriginHeads, Validation } from "./validation.ts";
 
 /** An origin that takes longer for the probe is not waited for before peers are tried. */
 const SLOW_PROBE_MS = second;
@@ -157,7 +158,7 @@ export class Responder {
   }
 
   /**
-   * What the origin did with the page's request. A failure is the page's, unless the file is available without the origin.
+   * What the origin did with the page's request. A failure is the page's, unless the origin has given it the file before.
    * `early`: the file, if it was requested already.
    */
   async #fromOutcome(outcome: Outcome, early?: Promise<BodyPart | undefined>): Promise<PageResponse> {
@@ -173,13 +174,15 @@ export class Responder {
     throw outcome.error;
   }
 
-  /** The headers of a response that the origin has not confirmed; undefined where there must be none. */
+  /** The headers of a response while the origin fails; undefined where there must be none. */
   get #headersWithoutOrigin(): Headers | undefined {
     const known = this.#parts.heads.get(this.#listed);
-    if (this.#validation.isForced || (known && !mayBeStale(known))) return undefined;
+    // The failure may be that of a login, so only a visitor whom the origin has given the file outlasts it.
+    if (!known?.isConfirmed && !known?.wasSent) return undefined;
+    if (this.#validation.isForced || !mayBeStale(known)) return undefined;
     // A missing CORS header looks like an outage.
-    if (this.#validation.isCrossOrigin && !known?.isConfirmed) return undefined;
-    if (known && headersOf(known).has("content-type")) return headersOf(known);
+    if (this.#validation.isCrossOrigin && !known.isConfirmed) return undefined;
+    if (headersOf(known).has("content-type")) return headersOf(known);
     const isUsable = this.#listed.mediaType || !NEEDS_TYPE.has(this.#request.destination);
     if (!isUsable || isPrecompressed(storedUrl(this.#listed.listedUrl))) return undefined;
     return planResponse(this.#listed, null)?.headers;

@@ -3,14 +3,13 @@ import { dropOldest } from "../../base/drop-oldest.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { lastByteRange } from "../../client/bodies/hidden-range.ts";
+import { confirms, headersOf, isKnownFresh, isProved } from "../../client/validation/confirmation.ts";
+import { compareResponse, type Match } from "../../client/validation/response-match.ts";
 import { isDecoded } from "../../content/decoded-files.ts";
-import { lifetimeMs } from "../../platform/origin/freshness.ts";
 import { rangeNeedsPreflight } from "../../platform/origin/range-preflight.ts";
 import { HEADS } from "../../platform/store/indexeddb-records.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
-import { resultWithin } from "../../platform/timers.ts";
 import { isCrossOrigin, keyOf } from "../../platform/urls.ts";
-import { compareResponse, type Match } from "../response-match.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchFile } from "./network.ts";
 import { PersistentMap } from "./persistent-map.ts";
@@ -23,9 +22,6 @@ const REVALIDATED = { ...CACHEABLE, "cache-control": "max-age=0" };
 
 /** Statuses with which a server refuses a Range header that the page may not have sent. */
 const RANGE_REFUSED = new Set([400, 416, 501]);
-
-/** How much later than the probe the manifest may arrive. It may be on another host, which is down. */
-const MANIFEST_WAIT_MS = second;
 
 /**
  * Validates with the origin that a request would still get the listed file, which may have changed since the manifest was
@@ -65,7 +61,7 @@ export class Validation {
     if (confirmed && !this.isForced) return confirmed;
     const headers = headersOf(known);
     if (!known.isConfirmed) return this.probe();
-    if ((this.#isFresh(known) && !this.isForced) || isPlaying) return headers;
+    if ((isKnownFresh(known, this.#request.url) && !this.isForced) || isPlaying) return headers;
     const etag = headers.get("etag");
     // If-Modified-Since would get a 304 for the older file of a rollback.
     if (!etag || this.isCrossOrigin) return this.probe();
@@ -95,13 +91,6 @@ export class Validation {
     if (status < 400 && this.compare(response) !== "listed")
       this.#heads.record(this.#listed, headers, { isListed: false, isCached: false });
     return this.fetchOwn();
-  }
-
-  /** CORS hides Age, so another origin's response may have been about to expire. */
-  #isFresh(known: OriginHead): boolean {
-    const headers = headersOf(known);
-    const isAgeKnown = !this.isCrossOrigin || headers.has("age");
-    return isFresh(known) && (isAgeKnown || /immutable/i.test(headers.get("cache-control") ?? ""));
   }
 
   get #probedRange(): string {
@@ -142,27 +131,12 @@ export class Validation {
     return compareResponse(response, this.#listed, this.isProved(response.headers));
   }
 
-  /**
-   * Whether the listed bytes may stand in for a response's body. Unless its headers prove that, only the origin's current
-   * manifest can: a peer's word is worth nothing, and a rollback may keep a file's length.
-   */
-  async confirms(response: Response, isCurrent = this.#listed.isCurrent()): Promise<boolean> {
-    const { headers } = response;
-    if (this.compare(response) !== "listed") return false;
-    if (this.isProved(headers)) return true;
-    const earlier = this.#confirmed;
-    if (earlier && ["etag", "last-modified"].some((name) => earlier.get(name) !== headers.get(name)))
-      return false;
-    return (await resultWithin(MANIFEST_WAIT_MS, isCurrent)) === true;
+  confirms(response: Response, isCurrent = this.#listed.isCurrent()): Promise<boolean> {
+    return confirms(response, this.#listed, { earlier: this.#confirmed, isCurrent: () => isCurrent });
   }
 
-  /** The origin promises that the file never changes, or names it by the ETag that the listed bytes had. */
   isProved(headers: Headers): boolean {
-    const etag = headers.get("etag");
-    return (
-      (etag !== null && etag === this.#confirmed?.get("etag")) ||
-      /immutable/i.test(headers.get("cache-control") ?? "")
-    );
+    return isProved(headers, this.#confirmed);
   }
 
   get #confirmed(): Headers | undefined {
@@ -245,24 +219,9 @@ export class OriginHeads {
   record(
     { url, root }: ListedFile,
     headers: Headers,
-    state: Pick<OriginHead, "isListed" | "isCached" | "isConfirmed">,
+    state: Pick<OriginHead, "isListed" | "isCached" | "isConfirmed" | "wasSent">,
   ): void {
     const kept = [...headers].filter(([name]) => !RESPONSE_HEADERS.has(name));
     this.records.set(url, { root, ...state, headers: kept, saidAt: Date.now() });
   }
-}
-
-export function headersOf({ headers }: OriginHead): Headers {
-  return new Headers(headers.map(([name, value]): [string, string] => [name, value]));
-}
-
-/** Whether a stale response may be used while the origin fails (RFC 9111 §4.2.4). */
-export function mayBeStale(head: OriginHead): boolean {
-  return !/must-revalidate|no-(cache|store)/i.test(headersOf(head).get("cache-control") ?? "");
-}
-
-/** Whether a browser's cache would use the response without revalidation (RFC 9111 §4.2). */
-export function isFresh(head: OriginHead, now = Date.now()): boolean {
-  const headers = headersOf(head);
-  return now - head.saidAt + Number(headers.get("age") ?? 0) * second < lifetimeMs(headers, head.saidAt);
 }
