@@ -40,3 +40,26 @@ test("numbers end with the period or at endNumber, and keep the request's query"
   );
   assert.deepEqual(namesOf("rewritten.m4s", template, 2, 4000), []);
 });
+
+/** Of a representation with this index or `SegmentList`. */
+function listedOf(path: string, index: number, own: object, SegmentList?: object) {
+  const manifest = { Period: [{ AdaptationSet: [{ Representation: [{ SegmentList }] }] }] };
+  const adaptation = { index: 0, period: { id: "0", index: 0, mpd: { manifest } } };
+  const request = { index, representation: { index: 0, adaptation, ...own } };
+  return dashSegments(BASE + path, request as unknown as DashFragmentRequest);
+}
+
+test("the next segments of a SegmentBase are the byte ranges of its index", () => {
+  const segments = ["800-999", "1000-1499", "1500-1599"].map((mediaRange) => ({ mediaRange, media: null }));
+  assert.deepEqual(listedOf("film.mp4?token=1", 1, { segments }), [
+    { url: `${BASE}film.mp4?token=1`, range: { offset: 1000, sizeBytes: 500 } },
+    { url: `${BASE}film.mp4?token=1`, range: { offset: 1500, sizeBytes: 100 } },
+  ]);
+});
+
+test("those of a SegmentList are its entries, which dash.js counts from the start number", () => {
+  const SegmentURL = ["a.m4s", "b.m4s", "c.m4s"].map((media) => ({ media }));
+  const expected = [{ url: `${BASE}b.m4s` }, { url: `${BASE}c.m4s` }];
+  assert.deepEqual(listedOf("b.m4s", 1, { startNumber: Number.NaN }, { SegmentURL }), expected);
+  assert.deepEqual(listedOf("b.m4s", 5, { startNumber: 5 }, { SegmentURL }), expected);
+});

@@ -129,6 +129,9 @@ export interface DashFragmentRequest {
     readonly id?: string;
     readonly index?: number;
     readonly bandwidth?: number;
+    readonly startNumber?: number;
+    /** Those of a `SegmentBase`, from the file's index. */
+    readonly segments?: readonly DashListedSegment[] | null;
     readonly adaptation?: { readonly index?: number; readonly period?: DashPeriod };
   } | null;
   startDate: Date;
@@ -149,9 +152,19 @@ interface DashPeriod {
 interface DashMpd {
   readonly Period: readonly {
     readonly AdaptationSet: readonly {
-      readonly Representation: readonly { readonly SegmentTemplate?: DashSegmentTemplate }[];
+      readonly Representation: readonly {
+        readonly SegmentTemplate?: DashSegmentTemplate;
+        readonly SegmentList?: { readonly SegmentURL?: readonly DashListedSegment[] };
+      }[];
     }[];
   }[];
+}
+
+export interface DashListedSegment {
+  /** Its URL, relative to the `BaseURL`. Empty for that URL itself. */
+  readonly media?: string | null;
+  /** `first-last`. */
+  readonly mediaRange?: string | null;
 }
 
 export interface DashSegmentTemplate {
