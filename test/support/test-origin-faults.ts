@@ -1,10 +1,10 @@
-import { isLastByteProbe } from "./test-origin-log.ts";
+import { isProbe } from "./test-origin-log.ts";
 
 /** What goes wrong with the requests for one path; several things may. */
 export interface Fault {
   /** How many requests it affects; all when absent. */
   readonly times?: number;
-  /** A probe for the last byte is not affected, so that peers may serve the file. */
+  /** A request for one byte is not affected, so that peers may serve the file. */
   readonly exceptProbes?: boolean;
   /** The fault of later requests. */
   readonly afterwards?: Fault;
@@ -32,7 +32,7 @@ export interface Fault {
 export function takeFault(faults: Map<string, Fault>, path: string, range?: string): Fault {
   const name = faults.has(path) ? path : "*";
   const fault = faults.get(name);
-  if (!fault || (fault.exceptProbes && isLastByteProbe(range))) return {};
+  if (!fault || (fault.exceptProbes && isProbe(range))) return {};
   if (fault.times !== undefined) {
     if (fault.times > 1) faults.set(name, { ...fault, times: fault.times - 1 });
     else if (fault.afterwards) faults.set(name, fault.afterwards);

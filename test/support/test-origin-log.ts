@@ -24,6 +24,11 @@ export function isLastByteProbe(range: string | undefined): boolean {
   return Number(first) > 0 && Number(last) === Number(first) + 1;
 }
 
+/** The same for any request for one byte, such as a player's access check. */
+export function isProbe(range: string | null | undefined): boolean {
+  return /^bytes=(\d+)-\1$/.test(range ?? "") || isLastByteProbe(range ?? undefined);
+}
+
 /** The newest requests are listed one by one; the sums cover all since the last reset. */
 const MAX_LISTED = 10_000;
 

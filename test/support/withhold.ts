@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { TestOrigin } from "./test-origin.ts";
+import { isProbe } from "./test-origin-log.ts";
 
 /** `start`: the first byte that is requested. */
 export type IsWithheld = (path: string, start: number, headers: IncomingHttpHeaders) => boolean;
@@ -7,6 +8,7 @@ export type IsWithheld = (path: string, start: number, headers: IncomingHttpHead
 /**
  * The origin responds to these requests of pages only after the returned function is called, so that a page which loads them has
  * them from a peer. Unlike `holdResponses`, it still serves the manifest service, and can tell a file's ranges apart.
+ * A request for one byte is not held.
  */
 export function withhold({ server }: Pick<TestOrigin, "server">, isWithheld: IsWithheld): () => void {
   const listeners = server.listeners("request");
@@ -16,7 +18,7 @@ export function withhold({ server }: Pick<TestOrigin, "server">, isWithheld: IsW
     const respond = () => {
       if (!request.socket.destroyed) for (const listener of listeners) listener(request, response);
     };
-    const isOfPage = method === "GET" && headers["sec-fetch-mode"] !== undefined;
+    const isOfPage = method === "GET" && headers["sec-fetch-mode"] !== undefined && !isProbe(headers.range);
     const start = Number(/\d+/.exec(headers.range ?? "")?.[0] ?? 0);
     if (waiting && isOfPage && isWithheld(url.replace(/\?.*/, ""), start, headers)) waiting.push(respond);
     else respond();

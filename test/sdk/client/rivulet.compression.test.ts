@@ -4,6 +4,7 @@ import { gzipSync } from "node:zlib";
 import { MIB } from "#sdk/base/bytes.ts";
 import type { CallerInit } from "#sdk/client/http.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
+import { isProbe } from "#test/support/test-origin-log.ts";
 import { bytesOf, PIECE_BYTES } from "../../support/client/sample.ts";
 import { bytesIn } from "../../support/client/site.ts";
 import { openVirtualSite } from "../../support/client/virtual-site.ts";
@@ -52,7 +53,10 @@ test("a player's segment of any media type costs no HEAD request", async (t) => 
   const { rivulet } = visit(PATIENT);
   await waitFor(() => rivulet.stats.peers.length > 0);
   await bytesIn(await rivulet.fetch(PATH, { playback: { dueInMs: 8000 } }));
-  assert.deepEqual(requests(), ["bytes=524288-1048575"]);
+  assert.deepEqual(
+    requests().filter((request) => !isProbe(request)),
+    ["bytes=524288-1048575"],
+  );
 });
 
 test("a browser without CompressionStream exchanges plain chunks", async (t) => {

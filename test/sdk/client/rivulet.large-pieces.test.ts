@@ -72,7 +72,10 @@ test("a peer that has the pieces does not delay the start, and serves what is du
   origin.log.reset();
   await plays(second, [0, 800]);
   await plays(second, [MIB + 5, MIB + 300_000], LATER_MS);
-  assert.deepEqual([ranges(), second.stats.peerBytes > 0], [["bytes=0-799"], true]);
+  assert.deepEqual(
+    [ranges(), second.stats.peerBytes > 0],
+    [["bytes=0-799", `bytes=${MIB + 5}-${MIB + 5}`], true],
+  );
 });
 
 test("after a seek the origin begins at the player's byte, and sends no byte twice", async (t) => {

@@ -11,6 +11,7 @@ import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { forgetSaid } from "#test/support/forget-said.ts";
 import { startTestOrigin, type TestOrigin } from "../test-origin.ts";
+import { isProbe } from "../test-origin-log.ts";
 import { waitFor } from "../wait-for.ts";
 import { MemoryNetwork } from "./memory-network.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "./sample.ts";
@@ -36,7 +37,7 @@ const NAMES = [
 export interface Visitor {
   readonly rivulet: Rivulet;
   readonly events: readonly EmittedEvent[];
-  /** What went to the page's own fetch, besides the manifest. */
+  /** What went to the page's own fetch, besides the manifest and probes. */
   readonly plain: readonly string[];
   /** As `history.pushState`. */
   moveTo(path: string): void;
@@ -101,7 +102,8 @@ export async function openSite(
       const fetchPlainly = (input: RequestInfo | URL, init?: RequestInit) => {
         const url = input instanceof Request ? input.url : String(new URL(String(input), origin.url));
         const { pathname, search } = new URL(url);
-        if (pathname !== "/rivulet.json") plain.push(pathname + search);
+        if (pathname !== "/rivulet.json" && !isProbe(new Headers(init?.headers).get("range")))
+          plain.push(pathname + search);
         return fetch(input instanceof Request ? input : url, init);
       };
       const given = { signal: "wss://signal.invalid", manifest: "/rivulet.json", ...options };

@@ -119,9 +119,9 @@ export async function openStreamSite(
     };
   }
 
-  /** How often each of these segments has left the origin. */
+  /** How often each of these segments has left the origin, to a hundredth: an access check takes a byte. */
   const copies = (segments: readonly TestSegment[]) =>
-    segments.map(({ path }) => log.copies(path.replace(/\?.*/, "")));
+    segments.map(({ path }) => Math.round(100 * log.copies(path.replace(/\?.*/, ""))) / 100);
 
   return { ...site, server, warnings, film, playlist, listBeside, viewer, copies };
 }

@@ -18,7 +18,7 @@ export type ErrorCode =
   | "manifest-untrusted"
   /** 24 manifests are in use. Call `removeManifest` first. */
   | "too-many-manifests"
-  /** Most of a player's segments are in no hash manifest. Follow the message, which names the likely cause. */
+  /** Most of a player's segments have no hashes, are private, or fail the access check. Follow the message, which names the likely cause. */
   | "segments-unlisted"
   /** This viewer got other bytes than the manifest service. Serve the same to all, or use `--manifest-exclude`. */
   | "segments-differ"

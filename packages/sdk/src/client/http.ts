@@ -38,6 +38,8 @@ export interface PlainGet {
   readonly rates?: FileRates;
   /** Unless the store has all of it, the player loads it itself. */
   readonly isStoreOnly?: boolean;
+  /** The origin has begun to send some of it to the engine. */
+  readonly onOriginResponse?: (response: Response) => void;
 }
 
 /** Whether the option `authHeaders` names a header, which is in lower case. */

@@ -40,8 +40,9 @@ export interface RivuletOptions {
    */
   readonly authHeaders?: readonly string[] | undefined;
   /**
-   * True: the page also uploads listed files that the origin serves only with a login. It is for a site whose visitors may all
-   * have every listed file. Anybody who knows a file's hashes can then get it from a peer, so keep the manifest behind the login.
+   * True: the page also uploads listed files that the origin serves only with a login, and shares segments that it marks as
+   * private. It is for a site whose visitors may all have every listed file. Anybody who knows a file's hashes can then get it
+   * from a peer, so keep the manifest behind the login.
    */
   readonly shareBehindLogin?: boolean;
   /** STUN and TURN servers besides the signaling server's. They disable NAT detection. The attribute takes STUN URLs. */

@@ -81,8 +81,8 @@ export interface LoadedFolder {
   readonly peerBytes: number;
 }
 
-/** How many segments a player's integration names in `Playback.segments`. */
-export const NAMED_SEGMENTS = 6;
+/** How many segments a player's integration names in `Playback.segments`: a minute's, if each has 2 s. */
+export const NAMED_SEGMENTS = 32;
 /** 1 or 0. It is missing where the service could not find out. */
 export const PUBLIC_HEADER = "rivulet-public";
 /** Of the response to a query with `follow`. It is not in the list, which many viewers share. */

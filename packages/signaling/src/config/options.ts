@@ -434,7 +434,7 @@ const OPTION_TABLE = {
   /** URL prefixes whose segments are the same for all viewers, although `Cache-Control: private` or `Vary` denies it. */
   manifestSharePrivate: {
     ...urlPrefixes,
-    help: "URL prefixes whose segments are shared despite Cache-Control: private or Vary",
+    help: "URL prefixes whose segments are shared despite Cache-Control: private, no-store or Vary",
   },
   /** PEM file with the Ed25519 key (PKCS #8) that signs manifests. Without one, each process makes its own. */
   manifestKeyFile: {

@@ -94,7 +94,7 @@ export async function openMappedStage(
     },
     /** The numbers of the segments that the CDN has sent since the last call. */
     downloads(): number[] {
-      const sent = cdn.log.requests().filter(({ path, bytes }) => path.endsWith(".ts") && bytes > 0);
+      const sent = cdn.log.requests().filter(({ path, bytes }) => path.endsWith(".ts") && bytes > 1);
       cdn.log.reset();
       return sent.map(({ path }) => Number(/(\d+)\.ts/.exec(path)?.[1]));
     },

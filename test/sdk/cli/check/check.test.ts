@@ -149,6 +149,9 @@ fullTest("a playlist is followed to a segment, its CORS and its hashes", async (
   cdn.files.set("/low/0.ts", noise("encoded again", 150_000));
   assert.deepEqual((await play()).problems, ["failed segment-hashes"]);
   cdn.files.clear();
+  cdn.faults.set("/low/0.ts", { headers: { "Cache-Control": "private" } });
+  assert.match((await play()).results.get("segment-hashes")?.message ?? "", /has "Cache-Control: private"/);
+  cdn.faults.clear();
 
   const chunked = STREAM["dash.mpd"]
     .replace("static", "dynamic")

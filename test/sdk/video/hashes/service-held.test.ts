@@ -4,6 +4,7 @@ import { sleep } from "#sdk/platform/timers.ts";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "#test/support/client/stream-site.ts";
 import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
+import { isProbe } from "#test/support/test-origin-log.ts";
 
 /* A segment that no peer has costs the origin one request, as it does without Rivulet. */
 
@@ -29,12 +30,14 @@ async function openCatalogue(t: TestContext, isMapped = true) {
     for (const { path, bytes } of segments) files.set(path.replace("film", "map"), bytes);
     return segments;
   };
-  /** Resolves with the requests beyond one for each segment, and the segments that peers sent. */
+  /** Resolves with the requests beyond one for each segment and the access checks, and the segments that peers sent. */
   async function newcomer(segments: readonly TestSegment[]) {
     const viewer = site.viewer();
     log.reset();
     await viewer.follow(FILM, segments);
-    const requests = log.requests().filter(({ path }) => /^\/film\/.*\.ts/.test(path));
+    const requests = log
+      .requests()
+      .filter(({ path, range }) => /^\/film\/.*\.ts/.test(path) && !isProbe(range));
     return {
       extra: requests.length - segments.length,
       shared: viewer.rivulet.stats.peerBytes / SEGMENT_BYTES,

@@ -9,7 +9,7 @@ const openStream = inVirtualTime(openStreamSite);
 const FILM = "/film/index.m3u8";
 const COUNT = 8;
 
-test("the second viewer of a mapped video costs the CDN one request for each segment, the service's included", async (t) => {
+test("the second viewer of a mapped video costs the CDN one request for each segment, the service's included, and one access check", async (t) => {
   const { film, viewer, origin } = await openStream(t, (url) => ({
     origins: [],
     originMap: [`${url}/film/=${url}/packager/`],
@@ -17,7 +17,7 @@ test("the second viewer of a mapped video costs the CDN one request for each seg
   const all = film("/film", COUNT);
   for (const { path, bytes } of all) origin.files.set(path.replace("film", "packager"), bytes);
   const named = all.map(({ path }) => ({ url: path }));
-  const segments = all.map((one, at) => ({ ...one, segments: named.slice(at, at + 4) }));
+  const segments = all.map((one, at) => ({ ...one, segments: named.slice(at) }));
   await viewer().load(FILM, segments);
   origin.log.reset();
   const bob = viewer();
@@ -28,10 +28,10 @@ test("the second viewer of a mapped video costs the CDN one request for each seg
     await bob.play(FILM, [one]);
   }
   const requested = origin.log.requests().flatMap(({ path }) => (path.startsWith("/film/") ? path : []));
-  // With a URL as the target, the viewer's check of its own segment costs one more.
+  // With a URL as the target, the viewer's check of its own segment costs one more. The access check is of the last.
   const first = all[0]?.path;
   assert.deepEqual(
     [requested.sort(), bob.rivulet.stats.peerBytes],
-    [[first, ...all.map(({ path }) => path)], (COUNT - 1) * SEGMENT_BYTES],
+    [[first, ...all.map(({ path }) => path), all.at(-1)?.path], (COUNT - 1) * SEGMENT_BYTES],
   );
 });

@@ -219,9 +219,9 @@ export class OpenManifest {
     return true;
   }
 
-  /** The listed size of a resource in bytes; undefined when its URL is not listed. */
-  sizeOf(url: string): number | undefined {
-    const index = this.manifest.find(url);
+  /** The listed size of a resource in bytes; undefined when its URL is not listed. `isMedia`: see `ManifestIndex.findMedia`. */
+  sizeOf(url: string, isMedia = false): number | undefined {
+    const index = isMedia ? this.manifest.findMedia(url) : this.manifest.find(url);
     return index === undefined ? undefined : this.manifest.resource(index).sizeBytes;
   }
 

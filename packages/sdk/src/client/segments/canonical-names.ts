@@ -24,12 +24,10 @@ export interface CanonicalNames {
 export function canonicalNames(
   playlist: string,
   service: IgnoreRules = NO_RULES,
-  { ignoreQuery = [], ignorePath = [], mediaQuery, authHeaders, streamId }: Partial<GivenOptions> = {},
+  options: Partial<GivenOptions> = {},
 ): CanonicalNames {
-  const byPage = canonicalUrl({
-    ignoreQuery: [...service.ignoreQuery, ...ignoreQuery, ...(mediaQuery === "ignore" ? ["*"] : [])],
-    ignorePath: [...service.ignorePath, ...ignorePath],
-  });
+  const { ignoreQuery = [], ignorePath = [], authHeaders, streamId } = options;
+  const byPage = canonicalSegments(service, options);
   // A token's claim may name the session.
   const loosely = authHeaders ? (url: string) => url : withoutSession;
   const ownTitle = ownName(streamId, playlist);
@@ -40,6 +38,17 @@ export function canonicalNames(
     title: ownTitle ?? loosely(canonicalUrl({ ignoreQuery, ignorePath })(byService(playlist))),
     canonical: (url) => loosely(byPage(url)),
   };
+}
+
+/** Gives a segment's URL its canonical form, by the server's rules and the page's. A session id stays. */
+export function canonicalSegments(
+  service: IgnoreRules = NO_RULES,
+  { ignoreQuery = [], ignorePath = [], mediaQuery }: Partial<GivenOptions> = {},
+): (url: string) => string {
+  return canonicalUrl({
+    ignoreQuery: [...service.ignoreQuery, ...ignoreQuery, ...(mediaQuery === "ignore" ? ["*"] : [])],
+    ignorePath: [...service.ignorePath, ...ignorePath],
+  });
 }
 
 /** A playlist that the page has built has no URL, so the segment's folder stands for it. */

@@ -3,12 +3,22 @@ import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import { servedResources } from "../manifest/served-resources.ts";
 import type { GivenOptions } from "../options.ts";
 
-/** Whether the server's owner has excluded this playlist or segment. A prefix ends at a path segment. */
+/** Whether the server's owner has excluded this playlist or segment. */
 export function isExcludedBy(service: ManifestServiceInfo | undefined, url: string): boolean {
-  if (!service?.exclude) return false;
+  return isListedIn(service, "exclude", url);
+}
+
+/** Whether one of the server's lists of prefixes covers a URL. A prefix ends at a path segment. */
+export function isListedIn(
+  service: ManifestServiceInfo | undefined,
+  list: "exclude" | "sharePrivate",
+  url: string,
+): boolean {
+  const prefixes = service?.[list];
+  if (!prefixes) return false;
   const canonical = canonicalUrl(service);
   const below = `${canonical(url).replace(/\?.*/s, "")}/`;
-  return service.exclude.some((prefix) => below.startsWith(canonical(prefix).replace(/\/?$/, "/")));
+  return prefixes.some((prefix) => below.startsWith(canonical(prefix).replace(/\/?$/, "/")));
 }
 
 export type IsExcluded = (

@@ -34,7 +34,10 @@ export interface Playback {
    * group comes from the origin, and is compared with the manifest service's hashes. Default: one group for each host.
    */
   readonly group?: string | undefined;
-  /** This segment and the next ones of its playlist, as that names them. They are prefetched from peers. A live stream needs their `sequence`. */
+  /**
+   * This segment and the next ones of its playlist, as that names them, for a minute of playback. The first few are prefetched from peers,
+   * and one access check covers them all. Without them, each VOD segment from a peer needs a check. A live stream needs their `sequence`.
+   */
   readonly segments?: readonly NamedSegment[] | undefined;
   /** The player's own bandwidth estimate, used until Rivulet has one. */
   readonly line?: Line;

@@ -1,9 +1,12 @@
-import { MAX_WANTED_SEGMENTS, type NamedSegment } from "../../content/segment-query.ts";
+import type { NamedSegment } from "../../content/segment-query.ts";
 import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 import { keyOf, parseUrl } from "../../platform/urls.ts";
 import type { ByteRange } from "../responses/response.ts";
 import { rangeAt, segmentUrl } from "./byte-ranges.ts";
 import type { Playback } from "./playback.ts";
+
+/** For so many segments after the requested one, a page looks for peers and hashes. */
+const NEXT_SEGMENTS = 5;
 
 /** A segment as a player requests it. */
 export interface PlayedSegment {
@@ -61,11 +64,15 @@ export function sequenceOf(
 
 /**
  * The next segments by the URLs that the player will request. A page may rewrite those of the playlist, as when it adds a
- * signature. That is repeated where only the file's name differs; a wrong result is never requested, so it is never used.
+ * signature. That is repeated where only the file's name differs; a wrong result only keeps the page from using peers.
  */
-export function nextSegments(requested: string, playback: Partial<Playback>): NamedSegment[] {
+export function nextSegments(
+  requested: string,
+  playback: Partial<Playback>,
+  count = NEXT_SEGMENTS,
+): NamedSegment[] {
   const { segments } = playback;
-  const absolute = (Array.isArray(segments) ? segments.slice(0, MAX_WANTED_SEGMENTS) : []).flatMap((one) => {
+  const absolute = (Array.isArray(segments) ? segments.slice(0, 1 + count) : []).flatMap((one) => {
     const url = parseUrl(one.url, requested)?.href;
     return url
       ? { url: withoutPlayerParameters(url), range: one.range, sequence: sequenceOf(one, playback) }

@@ -30,6 +30,8 @@ const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> 
   "unknown-player": player.unknownPlayer,
   "native-playback": player.nativePlayback,
   "player-bypass": () => player.playerBypass("The page's console names the setting that causes this."),
+  "private-segments": server.privateSegments,
+  "access-refused": server.accessRefused,
   "urls-differ": server.urlsDiffer,
   "service-off": server.serviceOff,
   "not-mapped": () => ({

@@ -16,6 +16,8 @@ export const CAUSES = [
   "unknown-player",
   "native-playback",
   "player-bypass",
+  "private-segments",
+  "access-refused",
   "urls-differ",
   "service-off",
   "not-mapped",

@@ -2,6 +2,7 @@ import { asRivuletError } from "../../base/errors.ts";
 import type { Manifests } from "../../client/manifest/manifests.ts";
 import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import type { LoadedSegment } from "../../client/segments/playback.ts";
+import type { SegmentAddress } from "../../client/segments/played-segment.ts";
 import { notFound, notListed } from "../../client/segments/unlisted.ts";
 import { Retries } from "./retries.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
@@ -60,6 +61,10 @@ export class FoundManifest implements StreamHashes {
     const open = this.#manifests.listing(url, true) ?? this.#manifests.liveFor(url);
     if (open) notePlayed(this.#parts, open);
     return open?.fetch(wait.request);
+  }
+
+  sizeOf({ url }: SegmentAddress): number | undefined {
+    return this.#manifests.listing(url, true)?.sizeOf(url, true);
   }
 
   async keep(segment: LoadedSegment): Promise<Unlisted | undefined> {

@@ -26,6 +26,7 @@ import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { sleep } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+import type { SegmentAccess } from "../access/title-access.ts";
 import { Backlog } from "./backlog.ts";
 import { HashCheck } from "./hash-check.ts";
 import { ListedSegments, shownPath } from "./listed-segments.ts";
@@ -137,14 +138,21 @@ export class ServiceStream implements StreamHashes {
     return this.#stream.isLive;
   }
 
-  async fetch(wait: HashesWait): Promise<Response | undefined> {
+  async fetch(wait: HashesWait, access: Pick<SegmentAccess, "waive">): Promise<Response | undefined> {
     const { url, range: header, playback } = wait.request;
     const range = rangeOf(header);
     if ((header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
     const segment = this.#play(url, range, playback);
     const reuse = await this.#stored.request(segment, wait.request);
+    if (reuse?.by === "store") access.waive();
     const response = this.#isIdle ? undefined : await this.#respond(segment, wait, reuse);
     return response ?? (reuse?.by === "revalidation" ? this.#revalidate(wait.request) : undefined);
+  }
+
+  sizeOf(segment: SegmentAddress): number | undefined {
+    // The service hashes a byte range without the rest of its file.
+    if (segment.range) return undefined;
+    return this.#segments.find(this.#names.listedAs(segment, this.isLive), segment.sequence)?.sizeBytes;
   }
 
   keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {

@@ -2,8 +2,10 @@ import type { RivuletError } from "../../base/errors.ts";
 import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import type { PluginSession } from "../../client/plugin.ts";
 import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
+import type { SegmentAddress } from "../../client/segments/played-segment.ts";
 import type { SessionParts } from "../../client/session-parts.ts";
 import type { Cause } from "../../client/stats/cause.ts";
+import type { SegmentAccess } from "../access/title-access.ts";
 import type { HashesWait } from "./wait.ts";
 
 export interface StreamParts extends SessionParts {
@@ -21,7 +23,9 @@ export type Unlisted = RivuletError | Cause;
 /** Where the hashes of one stream's segments come from. */
 export interface StreamHashes {
   /** Undefined for what the player has to fetch itself. */
-  fetch(wait: HashesWait): Promise<Response | undefined>;
+  fetch(wait: HashesWait, access: Pick<SegmentAccess, "waive">): Promise<Response | undefined>;
+  /** The size of a segment's file, if its hashes are known and tell. */
+  sizeOf(segment: SegmentAddress): number | undefined;
   /** Seeds the segment. Undefined if it is listed, and thereby counted. */
   keep(segment: LoadedSegment): Promise<Unlisted | undefined>;
   /** See `Rivulet.seedTrack`. */

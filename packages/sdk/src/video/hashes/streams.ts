@@ -5,7 +5,7 @@ import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import { type Serves, servedResources } from "../../client/manifest/served-resources.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import type { Hooks, SegmentServer } from "../../client/plugin.ts";
-import { playlistOrFolder } from "../../client/segments/canonical-names.ts";
+import { canonicalSegments, playlistOrFolder } from "../../client/segments/canonical-names.ts";
 import { type IsExcluded, titleExclusion } from "../../client/segments/exclusions.ts";
 import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
 import type { LastingIndex } from "../../client/segments/stored/title-index.ts";
@@ -13,6 +13,9 @@ import { notListed, UnlistedCount } from "../../client/segments/unlisted.ts";
 import { placeOf } from "../../content/segment-query.ts";
 import { within } from "../../platform/timers.ts";
 import { parseUrl } from "../../platform/urls.ts";
+import { asProblem } from "../../protocol/advice/problems.ts";
+import { sharesPrivate } from "../access/private-responses.ts";
+import { type SegmentAccess, TitleAccess } from "../access/title-access.ts";
 import { FoundManifest } from "./found-manifest.ts";
 import { ServiceStream } from "./service-stream.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
@@ -37,6 +40,7 @@ interface Stream {
   /** The page's manifest that has listed a segment. While the others are few, they are adverts, or will be listed soon. */
   named: OpenManifest | undefined;
   hashes: StreamHashes | undefined;
+  readonly access: TitleAccess;
   playedAt: number;
   /** For a live stream: ends it when its playlist has none of the segments that this page has loaded. */
   expiry?: ReturnType<typeof setTimeout>;
@@ -62,13 +66,30 @@ export class Streams implements Hooks, SegmentServer {
   }
 
   async fetch(request: PlaybackGet): Promise<Response | undefined> {
-    const { session, environment, offer, debug } = this.#parts;
+    const { debug } = this.#parts;
     const { url, playback } = request;
     if (this.#isExcluded(url, playback)) return void debug.toOrigin(url, "its title is excluded");
     if (this.#isStopped(playback)) return void debug.toOrigin(url, "its title was stopped");
     const stream = this.#streamOf(url, playback);
     this.#withheld.restore(stream.playlist);
     this.#withheld.played(stream.playlist, url, playback);
+    const access = stream.access.request(request);
+    if (access.refusal) return void debug.toOrigin(url, access.refusal.why);
+    const { onOriginResponse } = access;
+    const listed = await this.#fetchListed(stream, { ...request, onOriginResponse }, access);
+    const response = await access.admit(listed);
+    if (response) stream.count.add(true);
+    else if (listed) debug.toOrigin(url, "the origin has not confirmed this viewer's access");
+    return response;
+  }
+
+  async #fetchListed(
+    stream: Stream,
+    request: PlaybackGet,
+    access: SegmentAccess,
+  ): Promise<Response | undefined> {
+    const { session, environment, offer, debug } = this.#parts;
+    const { url } = request;
     const wait = new HashesWait(request, environment.now);
     const listing = session.manifests.listing(url, true);
     const open = listing ?? session.manifests.liveFor(url);
@@ -78,13 +99,13 @@ export class Streams implements Hooks, SegmentServer {
     if (listing || response) this.#useNamed(stream, open);
     else if (this.#mayDiscover(stream, url)) {
       await wait.for(offer.pending);
-      if (!offer.pending) response = await this.#hashesOf(stream, request)?.fetch(wait);
+      if (!offer.pending) response = await this.#hashesOf(stream, request)?.fetch(wait, access);
     }
-    if (response) stream.count.add(true);
-    else if (stream.hashes instanceof ServiceStream)
+    if (response) return response;
+    if (stream.hashes instanceof ServiceStream)
       debug.toOrigin(url, "it has no hashes; the manifest service hashes only what a peer could send");
     else if (!open) debug.toOrigin(url, "no manifest lists it");
-    return response;
+    return undefined;
   }
 
   async keep(segment: LoadedSegment): Promise<void> {
@@ -97,22 +118,35 @@ export class Streams implements Hooks, SegmentServer {
       if (!segment.isCounted) session.ledger.addUnlisted(bytes.byteLength, "not-listed");
       return;
     }
-    await listing?.keep(segment);
-    if (listing || !this.#serves(url)) return;
-    let why: Unlisted | undefined = this.#mayDownload ? notListed(url, session.manifests.all) : "alone";
-    if (this.#mayDiscover(stream, url)) {
-      if (this.#parts.offer.pending) await this.#awaitWelcome(this.#parts.offer.pending);
-      if (this.#isExcluded(url, playback)) return;
-      const hashes = this.#hashesOf(stream, segment);
-      if (hashes) why = await hashes.keep(segment);
-    }
-    if (!why) return;
+    const { pending } = this.#parts.offer;
+    if (pending && !listing && this.#mayDiscover(stream, url)) await this.#awaitWelcome(pending);
+    if (this.#isExcluded(url, playback)) return;
+    const refusal = stream.access.loaded(segment);
+    // What the origin has sent a refused viewer is still of use to peers, unless it is private.
+    const unlisted =
+      refusal?.cause === "private-segments"
+        ? undefined
+        : await this.#keep(stream, refusal ? { ...segment, isCounted: true } : segment, listing);
+    const why = refusal ? asProblem("segments-unlisted", refusal) : unlisted;
+    if (!why || !this.#serves(url)) return;
     if (!segment.isCounted)
       session.ledger.addUnlisted(bytes.byteLength, typeof why === "string" ? why : "not-listed");
     const isPreload = stream.playlist === undefined && this.#streams.size > 1;
     if (typeof why === "string" || isPreload || this.#parts.conditions.isBandwidthLow) return;
     stream.count.add(false);
     if (stream.count.isMostlyUnlisted) this.#report(why);
+  }
+
+  /** See `StreamHashes.keep`. */
+  async #keep(
+    stream: Stream,
+    segment: LoadedSegment,
+    listing: OpenManifest | undefined,
+  ): Promise<Unlisted | undefined> {
+    if (listing) return void (await listing.keep(segment));
+    const hashes = this.#mayDiscover(stream, segment.url) && this.#hashesOf(stream, segment);
+    if (hashes) return hashes.keep(segment);
+    return this.#mayDownload ? notListed(segment.url, this.#parts.session.manifests.all) : "alone";
   }
 
   async seed(url: string, playback: Playback | undefined): Promise<void> {
@@ -197,12 +231,13 @@ export class Streams implements Hooks, SegmentServer {
 
   #streamOf(url: string, playback: Playback | undefined): Stream {
     const playlist = this.#playlistOf(url, playback);
-    const stream = this.#streams.get(playlist) ?? {
+    const stream: Stream = this.#streams.get(playlist) ?? {
       playlist,
       count: new UnlistedCount(playlist === undefined ? MIN_WITHOUT_PLAYLIST : undefined),
       namedCount: new UnlistedCount(),
       named: undefined,
       hashes: undefined,
+      access: this.#accessTo((segment) => stream.hashes?.sizeOf(segment)),
       playedAt: 0,
     };
     this.#streams.delete(playlist);
@@ -217,6 +252,19 @@ export class Streams implements Hooks, SegmentServer {
     if (playback?.live && !this.#isClosed)
       stream.expiry = setTimeout(() => this.#end(stream), liveWindowMs(playback));
     return stream;
+  }
+
+  /** `discoveredSize`: by the hashes that were found for the stream. */
+  #accessTo(discoveredSize: StreamHashes["sizeOf"]): TitleAccess {
+    const { environment, session, offer, options } = this.#parts;
+    return new TitleAccess({
+      environment,
+      patienceMs: options.patienceMs,
+      canonical: () => canonicalSegments(offer.info, options),
+      sizeOf: (segment) =>
+        session.manifests.listing(segment.url, true)?.sizeOf(segment.url, true) ?? discoveredSize(segment),
+      sharesPrivate: (url) => sharesPrivate(url, options, offer.info),
+    });
   }
 
   #end({ playlist, hashes, expiry }: Stream): void {
