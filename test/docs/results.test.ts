@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { readResults } from "#bench/results/data.ts";
 import { commandOf, MEASUREMENTS } from "#bench/results/measurements.ts";
 import { resultPages } from "#bench/results/pages.ts";
-import { packageVersion } from "#bench/results/subject.ts";
 import { read } from "./pages.ts";
 
 const results = readResults();
@@ -13,13 +12,14 @@ test("the README, the results pages and the chart show the figures of the data f
     assert.ok(read(file) === text, `${file} differs from its template and the data. Run \`npm run docs\`.`);
 });
 
-test("each result is of this version, and of the command that the pages name", () => {
+test("each result is of the latest release, and of the command that the pages name", () => {
+  const released = /^## (\S+)\s+Released on/m.exec(read("CHANGELOG.md"))?.[1];
   assert.deepEqual(Object.keys(results), Object.keys(MEASUREMENTS));
   for (const [name, measurement] of Object.entries(MEASUREMENTS)) {
     const { version, command, seeds } = results[name] ?? {};
     assert.deepEqual(
       { version, command, seeds },
-      { version: packageVersion(), command: commandOf(measurement), seeds: measurement.seeds },
+      { version: released, command: commandOf(measurement), seeds: measurement.seeds },
       `Run \`npm run results -- ${name}\`.`,
     );
   }
