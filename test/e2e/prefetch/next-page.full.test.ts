@@ -40,7 +40,7 @@ test("the files of a linked page come from a peer before the click, and from the
   );
   const sizeOf = (names: string) =>
     names.split(" ").reduce((sum, name) => sum + (sizes.get(name) ?? Number.NaN), 0);
-  const assetRequests = () => log.requests().filter(({ path }) => path.startsWith("/assets/"));
+  const assetRequests = () => log.downloads().filter(({ path }) => path.startsWith("/assets/"));
 
   log.reset();
   const reader = await stage.open("/first.html");

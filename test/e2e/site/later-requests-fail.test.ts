@@ -51,6 +51,14 @@ for (const { held, when, host } of casesOf(CASES))
       await holder.evaluate(
         `Rivulet.current.fetch("${path}", ${init}).then((one) => one.blob()).then(() => {})`,
       );
+    // A probe without credentials spares the holder's check, which would count as the visitor's first request.
+    const anonymous = JSON.stringify({
+      credentials: "omit",
+      cache: "no-cache",
+      headers: { range: "bytes=0-9" },
+    });
+    for (const { path } of FILES)
+      await holder.evaluate(`Rivulet.current.fetch("${path}", ${anonymous}).then((one) => one.text())`);
 
     // So slow that only the holder can complete a file, until the test lifts the limit.
     const pace = new Pace(0, 30 * KIB);

@@ -42,7 +42,8 @@ describe("an origin in trouble", () => {
     withStage({}, async (stage) => {
       const seeder = await stage.open();
       assertRight(stage, await fetchAll(seeder, NAMES));
-      for (const name of NAMES)
+      // An empty file has no last byte, so its probe is a HEAD.
+      for (const name of NAMES.filter((one) => one !== "empty.bin"))
         stage.origin.faults.set(`/assets/${name}`, { down: true, exceptProbes: true });
       const before = stage.originBytes();
       const viewer = await stage.open();

@@ -167,10 +167,11 @@ fullTest("a changed file that the fallback continues may be longer than the read
   await holder("0-");
   const longer = new Uint8Array(20 * MIB);
   longer.set(FILE.subarray(0, MIB / 2));
-  origin.files.set(PATH, longer);
   let sentBytes = 0;
   network.loses = (frame) => {
     sentBytes += frame.byteLength;
+    // After the probes, which would show the new length.
+    if (sentBytes > PIECE_BYTES) origin.files.set(PATH, longer);
     return sentBytes > 2 * PIECE_BYTES;
   };
   const { rivulet } = visit({ options: { patienceMs: 1000 } });
