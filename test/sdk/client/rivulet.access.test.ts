@@ -94,6 +94,16 @@ test("a public file is checked once, by one byte past the HTTP cache, and only w
   assert.deepEqual(club.warnings(), []);
 });
 
+test("an origin that has offered no ranges is checked by HEAD, so that it sends no file", async (t) => {
+  const club = await openClub(t, { "open.png": FILE }, { ranges: false });
+  await club.holder("/open.png");
+  assert.equal(await club.fromPeers("/open.png"), FILE.length);
+  assert.deepEqual(
+    club.anonymous.map(({ init }) => init.method),
+    ["HEAD"],
+  );
+});
+
 const REFUSALS: Record<
   string,
   [refuse: (url: string, init: RequestInit) => Promise<Response>, isLogin: boolean]

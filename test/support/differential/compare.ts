@@ -122,7 +122,11 @@ export function assertSame(
     );
   // Only a response shows that the origin has another version than the peers, so the ranges until then are lost.
   const isStale = canPeersHelp && isChanged(file);
-  const lostBytes = isStale ? Math.min(rivulet.load.rangeBytes, bytes.length) : 0;
+  // Likewise, only a page's first probe shows that the origin ignores ranges. What it has sent when that is cancelled is lost.
+  const ranged = rivulet.load.requests.filter((request) => request.startsWith("GET bytes="));
+  const isProbeIgnored =
+    canPeersHelp && file.ranges === "none" && ranged.length === 1 && ranged.every(isProbe);
+  const lostBytes = isStale || isProbeIgnored ? Math.min(rivulet.load.rangeBytes, bytes.length) : 0;
   // A range that began with a peer's bytes ends with a whole piece.
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
   // A download that peers completed is compared with a whole one, not with the half that failed.

@@ -16,10 +16,13 @@ export async function probe(
   const hasRange = sizeBytes > 0 && !isPrecompressed(url) && !origin.needsPreflight?.(url);
   const range = hasRange ? lastByteRange(sizeBytes) : null;
   const headers = { ...init?.headers, ...(range && { range }) };
-  const method = hasRange && !hasOwnServiceWorker() ? "GET" : "HEAD";
-  const sent = await origin
-    .send?.(url, { ...init, method, headers, cache: "no-store" })
-    .catch(() => undefined);
+  const send = (method: string) =>
+    origin.send?.(url, { ...init, method, headers, cache: "no-store" }).catch(() => undefined);
+  const mayGet = hasRange && !hasOwnServiceWorker();
+  // A presigned URL refuses HEAD.
+  const isGet = mayGet && (!origin.ignoresRanges?.(url) || url.includes("?"));
+  let sent = await send(isGet ? "GET" : "HEAD");
+  if (mayGet && !isGet && sent?.status === 405) sent = await send("GET");
   if (!sent) return undefined;
   const response = withContentRange(sent, range, sizeBytes);
   void response.body?.cancel().catch(() => undefined);

@@ -8,7 +8,15 @@ import { probeCompression } from "./compression.ts";
 import { marked } from "./mark.ts";
 import type { Compression, FetchOutcome, Origin, OriginRequest } from "./port.ts";
 import { preflightsRanges } from "./range-preflight.ts";
-import { classifyResponse, type Failure, failed, RangeReader, type Usable } from "./responses.ts";
+import {
+  classifyResponse,
+  contentEncoding,
+  type Failure,
+  failed,
+  lacksRanges,
+  RangeReader,
+  type Usable,
+} from "./responses.ts";
 
 export interface FetchOriginOptions {
   /** Default: the page's own fetch, as it is when the constructor runs. Scripts may patch it later. */
@@ -60,6 +68,8 @@ export class FetchOrigin implements Origin {
   readonly #options: FetchOriginOptions & typeof DEFAULTS & Required<Pick<FetchOriginOptions, "fetch">>;
   /** URLs whose server cannot send ranges. */
   readonly #withoutRanges = new Set<string>();
+  /** Servers that have sent a whole file, and offered no ranges of it. */
+  readonly #rangeless = new Set<string>();
   /** Servers whose responses this page could read. */
   readonly #readable = new Set<string>();
   /** Whether the page's own origin redirects to another. Before its first response, a failed range request counts as that. */
@@ -90,8 +100,20 @@ export class FetchOrigin implements Origin {
     return this.#options.preflightsRanges() && (this.#redirects || this.#isCrossOrigin(url));
   }
 
-  send(url: string, init: RequestInit): Promise<Response> {
-    return this.#options.fetch(marked(url), init);
+  async send(url: string, init: RequestInit): Promise<Response> {
+    const response = await this.#options.fetch(marked(url), init);
+    this.#noteRanges(url, response);
+    return response;
+  }
+
+  ignoresRanges(url: string): boolean {
+    return this.#rangeless.has(new URL(url).origin);
+  }
+
+  /** Servers drop Accept-Ranges from what they compress, and still serve ranges. */
+  #noteRanges(url: string, response: Response): void {
+    if (response.status === 200 && lacksRanges(response) && !contentEncoding(response.headers))
+      this.#rangeless.add(new URL(url).origin);
   }
 
   compression({
@@ -145,6 +167,7 @@ export class FetchOrigin implements Origin {
     }
     if (!this.#isCrossOrigin(url)) this.#redirects = response.type === "cors";
     this.#readable.add(new URL(url).origin);
+    this.#noteRanges(url, response);
     attempt.failure = { response };
     const verdict = classifyResponse(response, reader, {
       isRangeRequest: range !== undefined,

@@ -8,6 +8,8 @@ export interface Origin {
   fetch(request: OriginRequest): Promise<void>;
   /** Whether a Range header would cost a CORS preflight. With `isWholeFile` none is then sent. */
   needsPreflight?(url: string): boolean;
+  /** Whether an earlier response suggests that the server would send the whole file for a range. */
+  ignoresRanges?(url: string): boolean;
   /** Sends one request past Rivulet's Service Worker, and rejects as `fetch` does. Absent where the origin has no access control. */
   send?(url: string, init: RequestInit): Promise<Response>;
   /** How the whole resource is compressed for the transfer; undefined when it is not. Never rejects. */
