@@ -8,6 +8,7 @@ import type { SegmentAddress } from "../../client/segments/played-segment.ts";
 import { TrackNames } from "../../content/track-names.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { abortable, deferred, within } from "../../platform/timers.ts";
+import { isIpfs } from "../../platform/urls.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import { accessRefused, privateSegments } from "../../protocol/advice/server-advice.ts";
 import { checkAccess, headOf } from "./access-check.ts";
@@ -77,7 +78,8 @@ export class TitleAccess {
     const { segment, ahead } = requested;
     const dueAt = now() + Math.min(playback.dueInMs, playback.timeoutMs ?? minute);
     const responded = deferred();
-    let isWaived = false;
+    // IPFS has no access control.
+    let isWaived = isIpfs(url);
     return {
       refusal: this.#refusal(requested),
       onOriginResponse: (response) => {
