@@ -17,6 +17,8 @@ interface Evidence {
   readonly earlier: Headers | undefined;
   /** Whether the origin's current manifest lists the file. */
   readonly isCurrent: () => Promise<boolean>;
+  /** The option of that name. */
+  readonly patienceMs?: number | undefined;
 }
 
 /**
@@ -26,7 +28,7 @@ interface Evidence {
 export async function confirms(
   response: ResponseHead,
   listed: Described,
-  { earlier, isCurrent }: Evidence,
+  { earlier, isCurrent, patienceMs = 0 }: Evidence,
 ): Promise<boolean> {
   const { headers } = response;
   const hasProof = isProved(headers, earlier);
@@ -34,7 +36,7 @@ export async function confirms(
   if (hasProof) return true;
   if (earlier && ["etag", "last-modified"].some((name) => earlier.get(name) !== headers.get(name)))
     return false;
-  return (await resultWithin(MANIFEST_WAIT_MS, isCurrent())) === true;
+  return (await resultWithin(Math.max(MANIFEST_WAIT_MS, patienceMs), isCurrent())) === true;
 }
 
 /** The origin promises that the file never changes, or names it by the ETag that the listed bytes had. */

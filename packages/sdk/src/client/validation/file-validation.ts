@@ -50,7 +50,7 @@ export class FileValidation {
 
   /** Whether the store and peers may serve the request. `isPlaying`: a player has begun with the file. */
   async admits(resource: number, request: PlainGet, isPlaying: boolean): Promise<boolean> {
-    const { origin, uploads } = this.#parts;
+    const { origin, uploads, options } = this.#parts;
     const { url, init, signal = null } = request;
     const listed = this.#describe(resource);
     const known = this.#parts.confirmed.get(this.#keyOf(resource));
@@ -62,7 +62,7 @@ export class FileValidation {
     const head = await probe(origin, { url, sizeBytes: listed.sizeBytes, init: { ...init, signal } });
     if (!head || isTransientStatus(head.status)) return known !== undefined && !isForced && mayBeStale(known);
     const isCurrent = () => listing ?? this.#isStillListed(resource);
-    if (!(await confirms(head, listed, { earlier, isCurrent }))) {
+    if (!(await confirms(head, listed, { earlier, isCurrent, patienceMs: options.patienceMs }))) {
       if (head.status === 206 || head.status === 416) this.differs(resource);
       return false;
     }

@@ -19,6 +19,8 @@ import { statedLength } from "./response-match.ts";
 
 /** Peers' requests are held meanwhile. After this time they are rejected, and a late success offers the file again. */
 const CHECK_WITHIN_MS = 2 * second;
+/** The same on a site whose visitors wait at least this long for peers. */
+const PATIENT_WITHIN_MS = 8 * second;
 
 /** Only HLS and DASH use these. A viewer without an engine stores segments, and leaves no record of their track. */
 const SEGMENT_NAME = /(\d\.ts|\.m4s|\.cmf[av])$/;
@@ -58,7 +60,8 @@ export class UploadChecks {
   async check(resource: number): Promise<void> {
     if (!this.#parts.origin.send || this.#isSegment(resource)) return this.allow(resource);
     const checking = this.#isPublic(resource);
-    if (!(await resultWithin(CHECK_WITHIN_MS, checking))) {
+    const isPatient = (this.#parts.options.patienceMs ?? 0) >= PATIENT_WITHIN_MS;
+    if (!(await resultWithin(isPatient ? PATIENT_WITHIN_MS : CHECK_WITHIN_MS, checking))) {
       this.#withheld.add(resource);
       this.#report(resource, false);
     }
