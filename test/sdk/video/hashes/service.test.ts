@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { concatBytes } from "#sdk/base/bytes.ts";
+import { sleep } from "#sdk/platform/timers.ts";
 import { RECHECK_MS } from "#signaling/services/manifests/digests/access.ts";
 import { inVirtualTime } from "#test/support/client/virtual-site.ts";
 import { forgetSaid } from "#test/support/forget-said.ts";
