@@ -36,7 +36,7 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 
 /** What a feature adds to a visit. `engine` replaces the parts under SRI. */
 const BUDGETS = {
-  engine: 193_200,
+  engine: 194_200,
   sw: 24_300,
   early: 6_950,
   stored: 7_400,

@@ -98,7 +98,7 @@ test("a missing value selects the default, unless that would lift a restriction"
   ];
   for (const name of ATTRIBUTE_NAMES) {
     if (refused.includes(name)) assertReads(name, MISSING, "refused");
-    else if (name === "upload" || name === "fileSwarms") assertReads(name, MISSING, false);
+    else if (["upload", "fileSwarms", "shareBehindLogin"].includes(name)) assertReads(name, MISSING, false);
     else if (name === "consent") assertReads(name, ["undefined", "null", "None"], "refused");
     else if (name === "include" || name === "exclude") assertReads(name, ["", " "], "refused");
     else if (name === "authHeaders") for (const text of MISSING) assert.ok(name in Object(read(name, text)));

@@ -14,11 +14,11 @@ export const VISITS = {
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
-    budget: 203_700,
+    budget: 205_200,
   },
   "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 26_900 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
-    budget: 226_200,
+    budget: 227_000,
   },
 };
