@@ -18,7 +18,7 @@ import { withHttpRedirect } from "./http-redirect.ts";
 
 /** All that the device page loads. The rest of the demo has no access control, so it stays on the loopback address. */
 const FORWARDED =
-  /^\/(device\.html|device-frame\.js|favicon\.svg|(styles|build)\/[\w-]+\.(css|js)|device\/[\w-]+\/rivulet\.json)$/;
+  /^\/(device\.html|device-frame\.js|favicon\.svg|(styles|build)\/[\w-]+\.(css|js)|device\/[\w-]+\/(rivulet\.json|\w+\.bin))$/;
 
 export interface GatewayOptions {
   /** An address of this machine, or a name for one. */
@@ -74,7 +74,8 @@ function forward({ url = "", headers }: IncomingMessage, response: ServerRespons
       .end("This address serves only the device test.\n");
     return;
   }
-  const passed = { "accept-encoding": headers["accept-encoding"] ?? "identity" };
+  const { "accept-encoding": encodings = "identity", range } = headers;
+  const passed = { "accept-encoding": encodings, ...(range && { range }) };
   get({ host: "127.0.0.1", port, path, headers: passed }, (reply) => {
     pipeline(reply, response.writeHead(reply.statusCode ?? 502, reply.headers)).catch(() => reply.destroy());
   }).on("error", () => response.destroy());

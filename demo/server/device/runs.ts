@@ -6,7 +6,14 @@ import {
   openNodePlatform,
 } from "../../../packages/sdk/src/platform/node/peer-platform.ts";
 import type { TestOrigin } from "../../../test/support/test-origin.ts";
-import { OFFERING, RUN_PATH, type ServerMessage, SIGNAL_PATH, STEP_MS } from "../../src/device/messages.ts";
+import {
+  FILE_BYTES,
+  OFFERING,
+  RUN_PATH,
+  type ServerMessage,
+  SIGNAL_PATH,
+  STEP_MS,
+} from "../../src/device/messages.ts";
 import { receive } from "../../src/device/receive.ts";
 import type { UpgradeHandler } from "../upgrades.ts";
 import { forwardUpgrade } from "./forward-upgrade.ts";
@@ -21,7 +28,7 @@ const RUN_MS = 4 * STEP_MS;
  * the demo's policy file cannot change a verdict. Resolves with how to end it.
  */
 export async function serveDeviceRuns(
-  origin: Pick<TestOrigin, "url" | "files">,
+  origin: Pick<TestOrigin, "url" | "files" | "faults">,
   upgrades: Map<string, UpgradeHandler>,
 ): Promise<() => Promise<void>> {
   const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
@@ -44,6 +51,11 @@ export async function serveDeviceRuns(
       makeRunFiles(),
     ]);
     origin.files.set(plan.manifest, manifestBytes);
+    // Peers share a file only if the origin confirms it. But the origin must not send it.
+    for (const path of [plan.download, plan.upload]) {
+      origin.files.set(path, new Uint8Array(FILE_BYTES));
+      origin.faults.set(path, { status: 404, exceptProbes: true });
+    }
     const peer = createTestPeer(node, {
       signal: signaling.url,
       siteUrl: origin.url,
@@ -58,7 +70,10 @@ export async function serveDeviceRuns(
       send(page, { type: "plan", plan });
       await closed;
     } finally {
-      origin.files.delete(plan.manifest);
+      for (const path of [plan.manifest, plan.download, plan.upload]) {
+        origin.files.delete(path);
+        origin.faults.delete(path);
+      }
       await peer.destroy();
     }
   };

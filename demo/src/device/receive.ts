@@ -27,7 +27,7 @@ async function fetchFromPeer(
   url: string,
   signal: AbortSignal,
 ): Promise<Transfer | undefined> {
-  // The engine leaves a missing or slow peer for the origin, which does not have the file. A slow device gets more tries.
+  // The engine leaves a missing or slow peer for the origin, which does not send the file. A slow device gets more tries.
   for (; !signal.aborted; await sleep(RETRY_MS)) {
     if ((await rivulet.availability(url, 0, FILE_BYTES)) === "none") continue;
     const bytes = await sizeOfBody(rivulet.fetch(url, { signal })).catch(() => 0);

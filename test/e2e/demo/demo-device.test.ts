@@ -36,11 +36,8 @@ describe("the demo's device page", () => {
       text,
       /Upload to peers Yes, but off by default The test peer received 524 kB.*metered: "ignore"/,
     );
-    // The status is 0 while a probe has no response yet.
     assert.deepEqual(
-      site.origin.log
-        .requests()
-        .filter(({ path, status }) => path.endsWith(".bin") && ![0, 404].includes(status)),
+      site.origin.log.requests().filter(({ path, bytes }) => path.endsWith(".bin") && bytes > 1),
       [],
     );
     for (const path of ["/video.html", "/share.json", "/build/../index.html"])
