@@ -12,6 +12,7 @@ import { fullTest } from "#test/support/full.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
 import { root } from "../../scripts/root.mjs";
+import { modifiedNow } from "../support/static-files.ts";
 import { waitFor } from "../support/wait-for.ts";
 
 /*
@@ -69,7 +70,7 @@ before(async () => {
     files: new Map([
       ["/page.html", file(page(""))],
       ["/worker.html", file(page('data-worker="/rivulet-sw.js"'))],
-      ["/media/manifest.json", file(text)],
+      ["/media/manifest.json", modifiedNow(file(text))],
     ]),
   });
   chromium = await launchChromium();
