@@ -241,7 +241,7 @@ export const MISTAKES: readonly Mistake[] = [
     hasGame: "left out",
     says: /No manifest has hashes for SITE\/game.data.* `--include \.\/game\.data`/,
     cause: "file-unlisted",
-    check: false,
+    check: /No net saving was found/,
   },
   {
     name: "an unknown header on the request for a large file",

@@ -133,6 +133,17 @@ test("a script may name a file and its folder apart, and a chunk by its hash", (
     empty("js/12.99887766.js", "old/game.data", "0b1c2d3e.zip"),
   ));
 
+test("a script may name a file's stem and its extension apart, as tesseract.js and Godot do", (t) =>
+  assertListed(
+    t,
+    {
+      "index.html": '<script>start("eng", "handbook", "/data/", "worker.js")</script>',
+      "worker.js": 'fetch(folder + language + ".traineddata")',
+      "data/eng.traineddata.gz": "",
+    },
+    empty("data/deu.traineddata.gz", "old/eng.traineddata.gz", "handbook.pdf"),
+  ));
+
 test("an MPD names the segments that its templates match", (t) =>
   assertListed(
     t,

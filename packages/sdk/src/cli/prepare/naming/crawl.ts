@@ -1,6 +1,6 @@
 import { append } from "../../../base/lists.ts";
 import { isGuessable } from "./guessable.ts";
-import { foldersOf, type SiteNames } from "./site-names.ts";
+import { foldersOf, halvesOf, type SiteNames } from "./site-names.ts";
 
 /** As in `levels/${number}/map.bin`. */
 const COUNTER = /^\d{1,2}$/;
@@ -15,6 +15,7 @@ export class Crawl {
   readonly #seen = new Set<string>();
   readonly #queue: string[] = [];
   readonly #looseNames = new Set<string>();
+  readonly #halves = new Set<string>();
   readonly #folders = new Set<string>();
   /** By the name of a folder that nothing has named yet: the files in it whose own names are known. */
   readonly #waiting = new Map<string, string[]>();
@@ -28,10 +29,11 @@ export class Crawl {
   async from(paths: readonly string[]): Promise<void> {
     for (const path of paths) this.#enqueue(path);
     for (let path = this.#queue.pop(); path !== undefined; path = this.#queue.pop()) {
-      const { paths, looseNames, folders } = await this.#site.namedBy(path);
+      const { paths, looseNames, folders, halves } = await this.#site.namedBy(path);
       for (const folder of [...foldersOf(path), ...folders]) this.#addFolder(folder);
       for (const one of paths) this.#add(one);
       for (const name of looseNames) this.#addLooseName(name);
+      for (const half of halves) this.#addHalf(half);
     }
   }
 
@@ -55,6 +57,13 @@ export class Crawl {
       if (paths.length === 1 && foldersOf(path).every(isGuessable)) this.#add(path);
       else this.#addOnceFoldersAreNamed(path);
     }
+  }
+
+  #addHalf(half: string): void {
+    if (this.#halves.has(half)) return;
+    this.#halves.add(half);
+    for (const path of this.#site.withHalf(half))
+      if (halvesOf(path).every((one) => this.#halves.has(one))) this.#addOnceFoldersAreNamed(path);
   }
 
   #addOnceFoldersAreNamed(path: string): void {

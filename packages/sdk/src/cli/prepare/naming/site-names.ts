@@ -13,12 +13,16 @@ export interface Named {
   /** The names of files whose folder it does not give, as when a script joins the two. */
   readonly looseNames: readonly string[];
   readonly folders: readonly string[];
+  /** Its strings that are a file's stem or extension, which a script may join: `"eng"` and `".traineddata"`. */
+  readonly halves: readonly string[];
   /** It is a page that asks search engines not to list it. */
   readonly isNoindex: boolean;
 }
 
-const NOTHING: Named = { paths: [], looseNames: [], folders: [], isNoindex: false };
+const NOTHING: Named = { paths: [], looseNames: [], folders: [], halves: [], isNoindex: false };
 const NOINDEX = /<meta\s(?=[^<>]*robots)[^<>]*\b(noindex|none)\b/i;
+/** Also the end of a template. */
+const STRING = /["'`}]([\w.-]{1,100})(?=["'`]|\$\{)/g;
 /** Static hosts serve a page without these. */
 const PAGE_SUFFIXES = [".html", ".htm", "/index.html", "/index.htm"];
 /** Bounded, so that no file can stall the search. */
@@ -32,6 +36,8 @@ export class SiteNames {
   readonly #files = new Map<string, ListedFile[]>();
   /** By a file's name, or by the hash in a chunk's. */
   readonly #byName = new Map<string, string[]>();
+  /** By stem, and by extension. */
+  readonly #byHalf = new Map<string, string[]>();
   readonly #folders = new Set<string>();
   readonly #index: NameIndex;
   readonly #named = new Map<string, Named>();
@@ -45,6 +51,7 @@ export class SiteNames {
       const name = basename(path);
       for (const folder of foldersOf(path)) this.#folders.add(folder);
       for (const key of [name, ...chunkHashesOf(name)]) append(this.#byName, key, path);
+      if (!/\.html?$/i.test(name)) for (const half of halvesOf(path)) append(this.#byHalf, half, path);
       names.add(name.replace(/\.html?$/, ""));
     }
     this.#index = new NameIndex(new Set([...names, ...this.#folders, ...this.#byName.keys()]));
@@ -52,6 +59,10 @@ export class SiteNames {
 
   withName(name: string): readonly string[] {
     return this.#byName.get(name) ?? [];
+  }
+
+  withHalf(half: string): readonly string[] {
+    return this.#byHalf.get(half) ?? [];
   }
 
   /** Reads each file once. */
@@ -81,6 +92,9 @@ export class SiteNames {
       paths: [...paths],
       looseNames: [...looseNames],
       folders: [...folders],
+      halves: [...new Set(Array.from(text.matchAll(STRING), ([, one = ""]) => one))].filter((one) =>
+        this.#byHalf.has(one),
+      ),
       isNoindex: NOINDEX.test(text),
     };
   }
@@ -109,6 +123,11 @@ export class SiteNames {
 
 export function pathOf({ name }: ListedFile): string {
   return uncompressedName(name.normalize());
+}
+
+/** Its name before the first dot, and from there on. Empty for a name without one. */
+export function halvesOf(path: string): string[] {
+  return /^([^.]+)(\..+)$/.exec(basename(path))?.slice(1) ?? [];
 }
 
 export function foldersOf(path: string): string[] {
