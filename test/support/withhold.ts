@@ -18,7 +18,9 @@ export function withhold({ server }: Pick<TestOrigin, "server">, isWithheld: IsW
     const respond = () => {
       if (!request.socket.destroyed) for (const listener of listeners) listener(request, response);
     };
-    const isOfPage = method === "GET" && headers["sec-fetch-mode"] !== undefined && !isProbe(headers.range);
+    // An old browser's access check has no range, and only the cache mode `no-store` marks it.
+    const isCheck = headers.range ? isProbe(headers.range) : headers.pragma === "no-cache";
+    const isOfPage = method === "GET" && headers["sec-fetch-mode"] !== undefined && !isCheck;
     const start = Number(/\d+/.exec(headers.range ?? "")?.[0] ?? 0);
     if (waiting && isOfPage && isWithheld(url.replace(/\?.*/, ""), start, headers)) waiting.push(respond);
     else respond();
