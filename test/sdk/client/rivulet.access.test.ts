@@ -104,6 +104,23 @@ test("an origin that has offered no ranges is checked by HEAD, so that it sends 
   );
 });
 
+test("what a release without records has stored is served during an outage, unless it prefetched anything", async (t) => {
+  const club = await openClub(t, { "open.png": FILE });
+  const environment = browser();
+  await (await club.holder("/open.png", { environment })).destroy();
+  club.origin.faults.set("/open.png", { status: 503 });
+  for (const [prefetched, status] of [
+    [undefined, 200],
+    ["[]", 503],
+  ] as const) {
+    environment.storage?.write("confirmed files", undefined);
+    environment.storage?.write("prefetched", prefetched);
+    const rivulet = club.open({ environment });
+    assert.equal((await rivulet.fetch("/open.png")).status, status);
+    await rivulet.destroy();
+  }
+});
+
 const REFUSALS: Record<
   string,
   [refuse: (url: string, init: RequestInit) => Promise<Response>, isLogin: boolean]

@@ -26,7 +26,7 @@ import type { ManifestSource } from "./manifest-sources.ts";
 
 export interface OpenManifestParts
   extends ManifestSource,
-    Pick<FileValidationParts, "confirmed">,
+    Pick<FileValidationParts, "confirmed" | "storage">,
     Pick<UploadChecksParts, "playedTracks">,
     Pick<SessionParts, "options" | "environment" | "emitter" | "debug" | "problem" | "conditions"> {
   readonly engine: RunningContent;

@@ -6,6 +6,7 @@ import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import { loadManifest, type ManifestFile, withCache } from "../manifest/manifest-loader.ts";
 import type { CheckedOptions } from "../options.ts";
 import { pageNotes } from "../page-notes.ts";
+import type { PageStorage } from "../page-storage.ts";
 import {
   type ConfirmedHead,
   confirms,
@@ -29,6 +30,7 @@ export interface FileValidationParts {
   readonly origin: Origin;
   readonly uploads: Pick<UploadChecks, "succeeded">;
   readonly confirmed: RecentRecords<ConfirmedHead>;
+  readonly storage: PageStorage | undefined;
 }
 
 /** Validates with the origin that a request outside the Service Worker would get the listed file, as the Service Worker does. */
@@ -36,6 +38,8 @@ export class FileValidation {
   readonly #parts: FileValidationParts;
   /** Concurrent validations share a request. Its result is not reused, as a rollback may come at any time. */
   #published: ReturnType<typeof loadManifest> | undefined;
+  /** Whether each file was in the store before this page first requested it. */
+  readonly #wasStored = new Map<number, boolean>();
 
   constructor(parts: FileValidationParts) {
     this.#parts = parts;
@@ -46,6 +50,20 @@ export class FileValidation {
     const { options, origin, manifest } = this.#parts;
     if (!origin.send || options.authHeaders || manifest.geometry.isGrowing) return false;
     return request.caller !== "worker" && !request.isRest && !isSegment(request);
+  }
+
+  /** Call before the engine gets a request. */
+  requested(resource: number, isStored: boolean): void {
+    const { confirmed } = this.#parts;
+    if (!confirmed.isNew || this.#wasStored.has(resource)) return;
+    this.#wasStored.set(resource, isStored);
+    // Peers may now fill the store with what the origin has not confirmed.
+    if (!isStored) confirmed.save();
+  }
+
+  /** Releases up to 0.7.0 recorded no confirmations. What they stored was given to the page, unless they prefetched it. */
+  #isOfEarlierRelease(resource: number): boolean {
+    return this.#wasStored.get(resource) === true && !this.#parts.storage?.read("prefetched");
   }
 
   /** Whether the store and peers may serve the request. `isPlaying`: a player has begun with the file. */
@@ -60,7 +78,8 @@ export class FileValidation {
     // Beside the probe, unless the ETag will probably do.
     const listing = earlier?.has("etag") ? undefined : this.#isStillListed(resource);
     const head = await probe(origin, { url, sizeBytes: listed.sizeBytes, init: { ...init, signal } });
-    if (!head || isTransientStatus(head.status)) return known !== undefined && !isForced && mayBeStale(known);
+    if (!head || isTransientStatus(head.status))
+      return !isForced && (known ? mayBeStale(known) : this.#isOfEarlierRelease(resource));
     const isCurrent = () => listing ?? this.#isStillListed(resource);
     if (!(await confirms(head, listed, { earlier, isCurrent, patienceMs: options.patienceMs }))) {
       if (head.status === 206 || head.status === 416) this.differs(resource);
