@@ -2,6 +2,11 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { TestOrigin } from "./test-origin.ts";
 import { isProbe } from "./test-origin-log.ts";
 
+/** An old browser's has no range, and only its cache mode marks it. */
+export function isAccessCheck({ range, pragma }: IncomingHttpHeaders): boolean {
+  return range ? isProbe(range) : pragma === "no-cache";
+}
+
 /** `start`: the first byte that is requested. */
 export type IsWithheld = (path: string, start: number, headers: IncomingHttpHeaders) => boolean;
 
@@ -18,9 +23,7 @@ export function withhold({ server }: Pick<TestOrigin, "server">, isWithheld: IsW
     const respond = () => {
       if (!request.socket.destroyed) for (const listener of listeners) listener(request, response);
     };
-    // An old browser's access check has no range, and only the cache mode `no-store` marks it.
-    const isCheck = headers.range ? isProbe(headers.range) : headers.pragma === "no-cache";
-    const isOfPage = method === "GET" && headers["sec-fetch-mode"] !== undefined && !isCheck;
+    const isOfPage = method === "GET" && headers["sec-fetch-mode"] !== undefined && !isAccessCheck(headers);
     const start = Number(/\d+/.exec(headers.range ?? "")?.[0] ?? 0);
     if (waiting && isOfPage && isWithheld(url.replace(/\?.*/, ""), start, headers)) waiting.push(respond);
     else respond();

@@ -67,7 +67,8 @@ async function loadWithLeavingPeer(
   await peer.close();
   await untilLoaded(tv);
   assert.deepEqual([await tv.page.evaluate("errors"), complaintsOf(tv)], [[], []]);
-  return requests.filter((line) => line.includes(".ts"));
+  assert.ok(requests.filter((line) => line.endsWith(" check")).length <= 1);
+  return requests.filter((line) => line.includes(".ts") && !line.endsWith(" check"));
 }
 
 test("a segment whose peer leaves midway costs the CDN one plain request, as it does without Rivulet", async (t) => {
@@ -96,5 +97,5 @@ test("a segment that is a byte range costs the player's own request and its pref
     requests.filter((line) => line.startsWith("GET")),
     ranges.map(({ length, offset }) => `GET /all.ts bytes=${offset}-${offset + length - 1}`),
   );
-  assert.ok(requests.length <= 2 * SEGMENTS.length);
+  assert.ok(requests.length <= 2 * SEGMENTS.length + 1, "one more preflight is the access check's");
 });

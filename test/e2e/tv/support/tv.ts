@@ -2,6 +2,7 @@ import type { TestContext } from "node:test";
 import { launchChromium87 } from "#test/support/old-chromium/chromium-87.ts";
 import type { OldChromium } from "#test/support/old-chromium/launch.ts";
 import type { TestOrigin } from "#test/support/test-origin.ts";
+import { isAccessCheck } from "#test/support/withhold.ts";
 
 /** Of an LG TV of 2022. */
 const USER_AGENT =
@@ -16,13 +17,17 @@ export async function openTv(t: TestContext): Promise<OldChromium> {
   return tv;
 }
 
-/** Lists a TV's requests from now on, preflights too, as `METHOD PATH`, and then a range if there is one. */
+/** Lists a TV's requests from now on, preflights too, as `METHOD PATH`, and then a range if there is one, and `check` for an access check. */
 export function requestsOfTv({ server }: Pick<TestOrigin, "server">): readonly string[] {
   const requests: string[] = [];
   server.on("request", ({ method, url, headers }) => {
     // A preflight has the browser's own user agent.
     if (method === "OPTIONS" || headers["user-agent"] === USER_AGENT)
-      requests.push([method, url, headers.range].filter(Boolean).join(" "));
+      requests.push(
+        [method, url, headers.range, method === "GET" && isAccessCheck(headers) && "check"]
+          .filter(Boolean)
+          .join(" "),
+      );
   });
   return requests;
 }

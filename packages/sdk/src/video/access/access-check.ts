@@ -35,7 +35,9 @@ export async function checkAccess(
   if (range || !rangeNeedsPreflight(url))
     headers.set("range", endsAt ? lastByteRange(endsAt) : `bytes=${start}-${start}`);
   const abort = new AbortController();
-  const sent = fetch(marked(url), { ...init, headers, cache: "no-store", signal: abort.signal });
+  // Old browsers send nothing for `no-store` that would tell a check from a download in a log.
+  const cache = headers.has("range") ? "no-store" : "reload";
+  const sent = fetch(marked(url), { ...init, headers, cache, signal: abort.signal });
   const response = await resultWithin(TIMEOUT_MS, sent).catch(() => undefined);
   // Aborting a complete response would close its connection.
   if (response?.status === 206) response.arrayBuffer().catch(() => undefined);
