@@ -48,6 +48,9 @@ export function browserOptions() {
  */
 const COMPILE_HINT = "//# allFunctionsCalledOnLoad\n";
 
+/** simple-peer logs with these, into a stand-in that does nothing. The minifier drops them with their messages. */
+const DEBUG_CALLS = ["this._debug"];
+
 /**
  * Bundles one of the scripts that many pages load, as small as the tools make it: swc inlines what is used once, which
  * esbuild does not. That takes 5 % off the engine's script, compressed.
@@ -81,7 +84,7 @@ export async function bundleSmall({ name, entry, format, define = {}, inject = [
       target: "es2022",
       // Sequences save bytes, but fewer than they cost gzip.
       minify: {
-        compress: { passes: 3, inline: 1, toplevel: true, sequences: false },
+        compress: { passes: 3, inline: 1, toplevel: true, sequences: false, pure_funcs: DEBUG_CALLS },
         mangle: { toplevel: true },
         // A classic script is decoded in its page's encoding, which need not be UTF-8.
         format: { comments: { regex: "webpackIgnore|@vite-ignore" }, asciiOnly: format === "iife" },

@@ -20,7 +20,7 @@ import {
   sharedFirefox,
   wasmOf,
 } from "./support/first-visit.ts";
-import { HELD, isProbe } from "./support/held-requests.ts";
+import { HELD, isValidation } from "./support/held-requests.ts";
 
 type Site = Awaited<ReturnType<typeof openPreparedSite>>;
 
@@ -189,7 +189,7 @@ for (const browser of ["Chromium", "Firefox"])
     const page = await site.visit("/index.html");
     await waitFor(() => page.evaluate("window.Rivulet?.current?.stats.prefetchedBytes >= 20000"));
     await waitFor(() => page.evaluate("Rivulet.controlled"));
-    site.setPace("/app.js", (request) => (isProbe(request) ? undefined : HELD));
+    site.setPace("/app.js", (request) => (isValidation(request) ? undefined : HELD));
     assert.equal(await seenBy(await site.visit("/next.html", page.browserContext())), 20_000);
     // The HTTP cache has what the first page has loaded.
     assert.deepEqual(site.origin.log.requests("/both.js"), []);

@@ -15,7 +15,7 @@ import {
   openPreparedSite,
   sharedFirefox,
 } from "./support/first-visit.ts";
-import { HELD, isProbe } from "./support/held-requests.ts";
+import { HELD, isValidation } from "./support/held-requests.ts";
 
 const firefox = sharedFirefox();
 
@@ -85,7 +85,7 @@ function limitOrigin(site: Site, path: string): void {
   site.origin.faults.set(path, { stallAfterBytes: SENT_BYTES });
   site.setPace(path, (request) => {
     const start = startOf(request);
-    return isProbe(request) || start <= SENT_BYTES || start > size - END_BYTES ? undefined : HELD;
+    return isValidation(request) || start <= SENT_BYTES || start > size - END_BYTES ? undefined : HELD;
   });
 }
 
@@ -206,7 +206,7 @@ fullTest(
     site.origin.log.reset();
     await page.reload({ waitUntil: "domcontentloaded" });
     await watch(page, 17);
-    assert.ok(site.origin.log.requests("/front.mp4").every(isProbe));
+    assert.ok(site.origin.log.requests("/front.mp4").every(isValidation));
   },
 );
 

@@ -10,7 +10,7 @@ import type { LoggedRequest } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { clickLink, DownloadFolder, saveTo } from "./support/downloads.ts";
 import { HEAD, LARGE_BYTES, openPreparedSite } from "./support/first-visit.ts";
-import { isProbe } from "./support/held-requests.ts";
+import { isValidation } from "./support/held-requests.ts";
 
 /** In this order, in one profile. Each has its own page and files. `ready`: what its page awaits before it downloads. */
 const VISITS = [
@@ -99,7 +99,7 @@ for (const [name, hosts] of casesOf(SETUPS))
     for (const { name: visit, when, ready } of VISITS)
       for (const [what, requests] of Object.entries(await logsOf(visit, `/${visit}.html`, ready)))
         await t.test(`the ${what} ${when}`, () => {
-          const others = requests.filter((request) => !isProbe(request));
+          const others = requests.filter((request) => !isValidation(request));
           assert.ok(requests.length - others.length <= 1, JSON.stringify(requests.map(essenceOf)));
           // The store may have a file that the HTTP cache has not kept.
           if (what.endsWith("return") && others.length === 0) return;

@@ -13,7 +13,7 @@ import { PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { root } from "../../../scripts/root.mjs";
-import { HELD, isProbe } from "./support/held-requests.ts";
+import { HELD, isValidation } from "./support/held-requests.ts";
 import { withoutTimeLimits } from "./support/time-limits.ts";
 
 /** test/install types the installation too. */
@@ -50,7 +50,8 @@ test("the first steps of the README and of the site guide give a second visitor 
   const site = await startTestOrigin({
     root: join(folder, "site"),
     cacheControl: "max-age=3600",
-    paceOf: (request) => (isHeld && request.url === "/game.data" && !isProbe(request) ? HELD : undefined),
+    paceOf: (request) =>
+      isHeld && request.url === "/game.data" && !isValidation(request) ? HELD : undefined,
   });
   t.after(() => site.close());
   await keepRunning(t, folder, servers.trim().split("\n")[1] ?? "", /ws:\/\//);

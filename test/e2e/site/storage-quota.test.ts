@@ -6,7 +6,7 @@ import { FAKE_DEVICE_PREFERENCES, launchFirefox } from "#test/support/firefox.ts
 import { casesOf } from "#test/support/full.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { HEAD, openPreparedSite } from "./support/first-visit.ts";
-import { HELD, isProbe } from "./support/held-requests.ts";
+import { HELD, isValidation } from "./support/held-requests.ts";
 
 /* A site keeps its own copy of a model, in a quota that has room for one copy. */
 
@@ -79,7 +79,7 @@ for (const [window, storage, visit, hasPeer] of casesOf([
 
     // The site writes last, when Rivulet has seeded all of the model.
     await holder?.close();
-    site.setPace("/model.bin", (request) => (isProbe(request) ? undefined : HELD));
+    site.setPace("/model.bin", (request) => (isValidation(request) ? undefined : HELD));
     await site.holder(["/model.bin"]);
     await page.evaluate(KEEP[storage]);
     await waitFor(() => site.consoleOf(page).some((line) => line.startsWith("[rivulet] storage-full")));

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { TestContext } from "node:test";
 import { deferred } from "#sdk/platform/timers.ts";
-import { isProbe } from "#test/e2e/site/support/held-requests.ts";
+import { isValidation } from "#test/e2e/site/support/held-requests.ts";
 
 export interface HoldingProxy {
   /** Requests for these paths wait until the returned function is called, except the probes that sharing depends on. */
@@ -18,7 +18,7 @@ export async function openHoldingProxy(
   const holds = new Map<RegExp, Promise<unknown>>();
   const proxy = createServer(async (incoming, outgoing) => {
     const { method, url: path = "", headers } = incoming;
-    for (const [paths, released] of holds) if (!isProbe(incoming) && paths.test(path)) await released;
+    for (const [paths, released] of holds) if (!isValidation(incoming) && paths.test(path)) await released;
     const forwarded = request({ host: "localhost", port: originPort, method, path, headers }, (response) => {
       outgoing.writeHead(response.statusCode ?? 502, response.headers);
       response.pipe(outgoing);

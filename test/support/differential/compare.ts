@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { PIECE_BYTES } from "../client/sample.ts";
+import { isProbe } from "../test-origin-log.ts";
 import type { Load } from "./generated-origin.ts";
 import type { GeneratedFile } from "./generated-site.ts";
 
@@ -89,10 +90,8 @@ export function needsPunctualPeers(file: GeneratedFile): boolean {
   );
 }
 
-/** A request for one byte. On another origin it names a second one, beyond the listed length. */
-function isProbe(request: string): boolean {
-  const [, first, last] = /^GET bytes=(\d+)-(\d+)/.exec(request) ?? [];
-  return Number(last) - Number(first) <= 1;
+function getsOneByte(request: string): boolean {
+  return isProbe(/^GET (\S+)/.exec(request)?.[1]);
 }
 
 function describe({ bytes, changed, ...traits }: GeneratedFile, plain: Visit, rivulet: Visit): string {
@@ -125,7 +124,7 @@ export function assertSame(
   // Likewise, only a page's first probe shows that the origin ignores ranges. What it has sent when that is cancelled is lost.
   const ranged = rivulet.load.requests.filter((request) => request.startsWith("GET bytes="));
   const isProbeIgnored =
-    canPeersHelp && file.ranges === "none" && ranged.length === 1 && ranged.every(isProbe);
+    canPeersHelp && file.ranges === "none" && ranged.length === 1 && ranged.every(getsOneByte);
   const lostBytes = isStale || isProbeIgnored ? Math.min(rivulet.load.rangeBytes, bytes.length) : 0;
   // A range that began with a peer's bytes ends with a whole piece.
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
@@ -169,7 +168,7 @@ export function assertUnchanged(file: GeneratedFile, plain: Visit, rivulet: Visi
     if (added.includes(request)) added.splice(added.indexOf(request), 1);
   assert.ok(added.length <= 1, `More requests: ${what}`);
   assert.ok(
-    added.every((request) => isProbe(request) || request.startsWith("HEAD")),
+    added.every((request) => getsOneByte(request) || request.startsWith("HEAD")),
     `A large request: ${what}`,
   );
 }

@@ -1,3 +1,5 @@
+import { withoutQuery } from "./url-query.ts";
+
 /*
  * The body of `POST /segments`, in which a page names the segments whose hashes it needs. The response is a segment list.
  *
@@ -104,6 +106,6 @@ export interface SegmentPlace {
 
 /** `name`: a segment's canonical URL. */
 export function placeOf(name: string, offset?: number): SegmentPlace {
-  const end = name.replace(/\?.*/s, "").lastIndexOf("/") + 1;
+  const end = withoutQuery(name).lastIndexOf("/") + 1;
   return { folder: name.slice(0, end), file: name.slice(end) + (offset === undefined ? "" : `#${offset}`) };
 }

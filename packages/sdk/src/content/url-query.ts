@@ -5,6 +5,10 @@ export function parameterNames(url: string): string[] {
   return [...new Set(split(url).parameters.map(nameOf))];
 }
 
+export function withoutQuery(url: string): string {
+  return url.replace(/\?.*/s, "");
+}
+
 /** The URL without its fragment and these query parameters. The others stay as they are written, in their order. */
 export function withoutParameters(url: string, isDropped: (name: string, value: string) => boolean): string {
   const { start, parameters } = split(url);

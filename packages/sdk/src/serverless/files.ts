@@ -2,6 +2,7 @@ import type { ContentId } from "../base/ids.ts";
 import { fold } from "../base/text-search.ts";
 import type { ManifestIndex } from "../client/manifest/manifest-index.ts";
 import { decoded } from "../content/url-path.ts";
+import { withoutQuery } from "../content/url-query.ts";
 import { type FindFiles, matcher } from "../overlay/search.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 
@@ -42,7 +43,7 @@ export function* filesOf(
       return count > 0;
     };
     yield {
-      name: decoded(path.replace(/\?.*/s, "")),
+      name: decoded(withoutQuery(path)),
       sizeBytes,
       url: index.listedUrl(resource),
       manifest,

@@ -1,5 +1,6 @@
 import { MIB } from "../base/bytes.ts";
 import { someOf } from "../base/names.ts";
+import { withoutQuery } from "../content/url-query.ts";
 import type { Timing } from "../platform/loads.ts";
 import { LARGE_FILE_BYTES } from "../platform/origin/http-cache.ts";
 import { isCrossOrigin } from "../platform/urls.ts";
@@ -105,8 +106,4 @@ function namesOf(urls: readonly string[]): string {
 /** Without the host, which is a guess for a Web Worker's file, and without the query, which may be a credential. */
 function nameOf(url: string): string {
   return withoutQuery(url).replace(/.*\/(?=.)/, "");
-}
-
-function withoutQuery(url: string): string {
-  return url.replace(/\?.*/s, "");
 }

@@ -15,7 +15,7 @@ import { watchedPage } from "#test/support/pages/watched-page.ts";
 import { startTestOrigin, type TestOriginOptions } from "#test/support/test-origin.ts";
 import { Pace } from "#test/support/test-origin-pace.ts";
 import { program } from "../../../../scripts/setup/programs.mjs";
-import { HELD, isProbe } from "./held-requests.ts";
+import { HELD, isValidation } from "./held-requests.ts";
 import { serviceWorkerWithoutLimits, withoutTimeLimits } from "./time-limits.ts";
 
 export const HEAD = '<!doctype html><meta charset="utf-8"><title>site</title><link rel="icon" href="data:,">';
@@ -142,7 +142,7 @@ export async function openPreparedSite(
       for (const path of paths) {
         origin.faults.set(path, { ...origin.faults.get(path), stallAfterBytes });
         paces.set(path, (request) =>
-          isProbe(request) || origin.log.requests(path).length === 1 ? undefined : HELD,
+          isValidation(request) || origin.log.requests(path).length === 1 ? undefined : HELD,
         );
       }
       origin.log.reset();

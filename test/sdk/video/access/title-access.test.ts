@@ -15,7 +15,11 @@ const film = (count: number, name = (n: number) => `/film/seg-${n}.ts`, host = C
 const numberOf = (url: string) => Number(/(\d+)\.ts/.exec(url)?.[1]);
 const refusal = () => new Response(null, { status: 403 });
 const oneByte = (headers: Record<string, string> = {}) =>
-  new Response("x", { status: 206, headers: { "content-length": "1", ...headers } });
+  Object.defineProperty(
+    new Response("x", { status: 206, headers: { "content-length": "1", ...headers } }),
+    "type",
+    { value: "cors" },
+  );
 
 interface Listed {
   readonly url: string;
@@ -286,6 +290,15 @@ test("a page that signs each request itself shares with a check for each segment
   const respond = (url: string) => (url === sign(url.replace(/\?.*/, "")) ? oneByte() : refusal());
   const sources = await viewer({ sign, respond }).play(film(60));
   assert.deepEqual(sources, [...Array(17).fill("origin"), ...Array(43).fill("peer")]);
+});
+
+test("a signature that is renewed after a failed check costs no further checks", async () => {
+  const { play, checks, clock } = viewer({
+    sign: (url) => `${url}?token=${clock.now < 10_000 ? "old" : "new"}&expires=1`,
+    respond: (_, range) => (range && clock.now === 0 ? new Response(null, { status: 503 }) : oneByte()),
+  });
+  assert.equal(count(await play(film(100), { stepMs: 1000 }), "origin"), 17);
+  assert.ok(checks.length <= 10, `${checks.length} checks`);
 });
 
 test("a check that hangs delays a stalled player by a second, and only once", async (t) => {

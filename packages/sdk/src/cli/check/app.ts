@@ -2,6 +2,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
 import { checkOptions } from "../../client/option-checks.ts";
 import type { GivenOptions } from "../../client/options.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import { readSiteTag } from "../../page/script-attributes.ts";
 import { scriptMissing } from "../../protocol/advice/player-advice.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
@@ -73,7 +74,7 @@ function choose(candidates: readonly Candidate[], signal: string | undefined): C
   const size = ({ known, computed }: Candidate) => Object.keys(known).length + computed.length;
   const best = candidates.filter((one) => rank(one) === highest).sort((a, b) => size(b) - size(a));
   // A query may have a token.
-  const servers = new Set(best.map(({ known }) => String(known.signal).replace(/\?.*/s, "")));
+  const servers = new Set(best.map(({ known }) => withoutQuery(String(known.signal))));
   if (servers.size <= 1) return best[0];
   if (signal !== undefined) return undefined;
   return fail(`The page's scripts name several signaling servers: ${someOf([...servers])}`, PASS_SIGNAL);

@@ -1,5 +1,6 @@
 import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import { TrackNames } from "../../content/track-names.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 
 /** Of each track, only this many segments at the live edge are seeded. */
@@ -36,7 +37,7 @@ export class Demand {
       if (manifest.resource(resource).sizeBytes <= ENGINE_DEFAULTS.smallResourceBytes) continue;
       const url = manifest.listedUrl(resource);
       // Names without a sequence number are told apart by folder and extension.
-      const track = this.#names.nameOf(url) ?? url.replace(/\?.*/s, "").replace(/[^/]*?(\.\w+)?$/, "*$1");
+      const track = this.#names.nameOf(url) ?? withoutQuery(url).replace(/[^/]*?(\.\w+)?$/, "*$1");
       this.#tracks.set(track, [...(this.#tracks.get(track) ?? []), resource].slice(-EDGE_SEGMENTS));
     }
     this.#used = new Set([...this.#tracks.values()].flat().filter((resource) => this.#used.has(resource)));

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { normalizePath } from "../../content/url-path.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import { attributeOf, type HtmlPage } from "./html-page.ts";
 
@@ -57,7 +58,7 @@ export class PageUrls {
 
   /** The file that a static server sends for a URL, whatever its query. */
   fileOf(written: string): string | undefined {
-    return this.pathOf(written.replace(/\?.*/s, ""));
+    return this.pathOf(withoutQuery(written));
   }
 
   /** The URL, unless it is on the site's own host. */

@@ -1,6 +1,7 @@
 import { isAsset } from "../../content/file-kind.ts";
 import type { Route, RouteFile } from "../../content/routes.ts";
 import { normalizePath } from "../../content/url-path.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import type { References } from "./text-references.ts";
 
@@ -59,7 +60,7 @@ export class SiteGraph {
         count++;
         found.push(file);
         if (typeof file !== "string" || depth >= MAX_DEPTH) continue;
-        const { files, guesses } = this.#edgesOf(file.replace(/\?.*/s, ""), scope);
+        const { files, guesses } = this.#edgesOf(withoutQuery(file), scope);
         for (const one of files) queue.push([one, depth + 1]);
         if (isShell || file === start || guesses.length <= MAX_LAZY_FILES)
           for (const one of guesses) later.push([one, depth + 1]);

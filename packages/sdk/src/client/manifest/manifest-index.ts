@@ -7,6 +7,7 @@ import type { Manifest, Resource } from "../../content/manifest.ts";
 import { type ManifestPart, PARTS_FOLDER, partFor } from "../../content/manifest-parts.ts";
 import { merkleRoot } from "../../content/merkle.ts";
 import { unsigned } from "../../content/signed-urls.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import { isIpfs, keyOf } from "../../platform/urls.ts";
 import type { CheckedOptions } from "../options.ts";
@@ -253,10 +254,6 @@ export class ManifestIndex {
 function folderOf(base: string): string {
   // The CID of a single file has no folder.
   return isIpfs(base) ? base : new URL(".", base).href;
-}
-
-function withoutQuery(url: string): string {
-  return url.replace(/\?.*/s, "");
 }
 
 function rulesOf(base: string, options: UrlOptions = {}): UrlRules | undefined {

@@ -1,6 +1,7 @@
 import { globMatcher } from "../../base/glob.ts";
 import { isAsset, kindOf, mayLoadOthers } from "../../content/file-kind.ts";
 import { decoded } from "../../content/url-path.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { Wish } from "./wishes.ts";
 
@@ -41,7 +42,7 @@ export function filesOf([kind, url]: Wish, listing: Listing): PageFiles {
 
 /** The listed HTML that static hosts serve at a URL. Its query is for the page's scripts. */
 function htmlOf(url: string, listing: Listing): string | undefined {
-  const path = keyOf(url).replace(/\?.*/s, "");
+  const path = withoutQuery(keyOf(url));
   const names = path.endsWith("/") ? ["index.html", "index.htm"] : ["", ".html", "/index.html"];
   return names.map((name) => path + name).find((one) => kindOf(one) === "page" && listing.lists(one));
 }

@@ -1,4 +1,5 @@
 import { canonicalUrl } from "../../content/stream-urls.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import { servedResources } from "../manifest/served-resources.ts";
 import type { GivenOptions } from "../options.ts";
@@ -17,7 +18,7 @@ export function isListedIn(
   const prefixes = service?.[list];
   if (!prefixes) return false;
   const canonical = canonicalUrl(service);
-  const below = `${canonical(url).replace(/\?.*/s, "")}/`;
+  const below = `${withoutQuery(canonical(url))}/`;
   return prefixes.some((prefix) => below.startsWith(canonical(prefix).replace(/\/?$/, "/")));
 }
 

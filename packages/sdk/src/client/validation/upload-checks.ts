@@ -158,7 +158,7 @@ export class UploadChecks {
   }
 }
 
-/** The same for all files whose names differ only in their numbers. */
+/** The same for all files whose names differ only in their numbers. A looser rule would exempt other files from their check. */
 function trackOf(url: string): string {
   return url.replace(/\d+(?=[^/]*$)/g, "#");
 }

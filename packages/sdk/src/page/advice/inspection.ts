@@ -4,6 +4,7 @@ import { servedResources } from "../../client/manifest/served-resources.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import type { Playback } from "../../client/segments/playback.ts";
 import { decoded } from "../../content/url-path.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import { adviceOfBypass } from "../../protocol/advice/file-advice.ts";
 import {
@@ -85,11 +86,6 @@ export function inspectRequest({ file, personalHeader, page }: Symptoms): Advice
   if (bypassed && servedResources(page.options)(bypassed.url))
     return adviceOfBypass(bypassed.bypass, withoutQuery(bypassed.url), location.origin);
   return file && personalHeader ? personalRequest(withoutQuery(file.url), personalHeader) : undefined;
-}
-
-/** A query may be a credential. */
-function withoutQuery(url: string): string {
-  return url.replace(/[?#].*/s, "");
 }
 
 export async function inspectFile({

@@ -23,10 +23,13 @@ export function isPersonal(headers: Headers): boolean {
   return personalHeader(headers) !== undefined;
 }
 
-/** Whether a response says that it is for this visitor alone (RFC 9111 §5.2.2.7, §4.1). */
+/** The header by which a response says that it is for this visitor alone (RFC 9111 §5.2.2.7, §4.1). */
+export function privateHeader(headers: Headers): string | undefined {
+  if (/\bprivate\b(?!=)/i.test(headers.get("cache-control") ?? "")) return "Cache-Control: private";
+  const vary = headers.get("vary") ?? "";
+  return /authorization|cookie|\*/i.test(vary) ? `Vary: ${vary}` : undefined;
+}
+
 export function isPrivate(headers: Headers): boolean {
-  return (
-    /\bprivate\b(?!=)/i.test(headers.get("cache-control") ?? "") ||
-    /authorization|cookie|\*/i.test(headers.get("vary") ?? "")
-  );
+  return privateHeader(headers) !== undefined;
 }

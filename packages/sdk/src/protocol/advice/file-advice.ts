@@ -23,7 +23,7 @@ export function fileDiffers(url = "A large file"): Advice {
 export function loginRequired(url = "A file"): Advice {
   return {
     cause: "login-required",
-    why: `${url} is not served without credentials, so it is not uploaded.`,
+    why: `${url} did not load without credentials, so it is not uploaded.`,
     fix: 'If the whole site is behind one login, set data-share-behind-login="on" (shareBehindLogin).',
   };
 }

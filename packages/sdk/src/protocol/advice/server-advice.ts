@@ -46,26 +46,22 @@ export function websocketRefused(): Advice {
   };
 }
 
+/** `segment`: without its query, which may be a credential. */
 export function privateSegments(segment = "A segment", header = "Cache-Control: private"): Advice {
   return {
     cause: "private-segments",
-    why: `${withoutQuery(segment)} has "${header}", so viewers may get different bytes.`,
+    why: `${segment} has "${header}", so viewers may get different bytes.`,
     fix: "If all get the same, remove the header, or name its folder in --manifest-share-private. With your own manifest, set shareBehindLogin.",
   };
 }
 
-/** `result`: what the origin responded with. */
+/** `segment`: likewise. `result`: what the origin responded with. */
 export function accessRefused(segment = "a later segment", result = "no segment"): Advice {
   return {
     cause: "access-refused",
-    why: `The access check, a request for one byte of ${withoutQuery(segment)}, got ${result}.`,
+    why: `The access check, a request for one byte of ${segment}, got ${result}.`,
     fix: "If this viewer may play that segment, make the CDN accept range requests for it.",
   };
-}
-
-/** A query may be a credential. */
-function withoutQuery(url: string): string {
-  return url.replace(/\?.*/s, "");
 }
 
 /** `folder`: the URL of the video's folder. */

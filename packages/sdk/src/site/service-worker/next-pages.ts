@@ -1,5 +1,6 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { isFresh } from "../../client/validation/confirmation.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import { NEXT_PAGES } from "../../platform/store/indexeddb-records.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { KnownManifests } from "./listed-files.ts";
@@ -53,5 +54,5 @@ export class NextPages {
 }
 
 function pageKey(url: string): string {
-  return keyOf(url).replace(/\?.*/s, "");
+  return withoutQuery(keyOf(url));
 }

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { lastByteRange } from "../../client/bodies/hidden-range.ts";
+import { lastByteRange, withContentRange } from "../../client/bodies/hidden-range.ts";
 import type { Environment } from "../../client/environment.ts";
 import type { SegmentAddress } from "../../client/segments/played-segment.ts";
 import { marked } from "../../platform/origin/mark.ts";
@@ -38,28 +38,26 @@ export async function checkAccess(
   // Old browsers send nothing for `no-store` that would tell a check from a download in a log.
   const cache = headers.has("range") ? "no-store" : "reload";
   const sent = fetch(marked(url), { ...init, headers, cache, signal: abort.signal });
-  const response = await resultWithin(TIMEOUT_MS, sent).catch(() => undefined);
+  const received = await resultWithin(TIMEOUT_MS, sent).catch(() => undefined);
+  const response = received && endsAt ? withContentRange(received, headers.get("range")) : received;
   // Aborting a complete response would close its connection.
   if (response?.status === 206) response.arrayBuffer().catch(() => undefined);
   else abort.abort();
-  if (!response?.ok) return response ? `HTTP ${response.status}` : "no response";
-  const length = Number(response.headers.get("content-length"));
-  return headOf(response, url, endsAt && length ? endsAt - 1 + length : undefined);
+  if (response?.ok) return headOf(response, url);
+  return response ? `HTTP ${response.status}` : "no response";
 }
 
-/** `impliedBytes`: the file's size, should CORS hide a Content-Range. */
-export function headOf(response: Response, url: string, impliedBytes?: number): SegmentHead {
+export function headOf(response: Response, url: string): SegmentHead {
   const { status, headers, redirected } = response;
   return {
     headers,
-    sizeBytes:
-      status === 206 ? (parseContentRange(headers)?.totalBytes ?? impliedBytes) : wholeLength(response),
+    sizeBytes: status === 206 ? parseContentRange(headers)?.totalBytes : wholeLength(response),
     isElsewhere: redirected && fileName(response.url) !== fileName(url),
   };
 }
 
 /** A refusal can have the status 200, as a slate or a sign-in page does. Its size tells; without that, its type and name have to. */
-export function isSegment(
+export function isGenuine(
   { headers, sizeBytes, isElsewhere }: SegmentHead,
   listedBytes: number | undefined,
 ): boolean {

@@ -1,9 +1,10 @@
 import { lastOf } from "../../base/compat.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { second } from "../../base/time.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import { accessRefused } from "../../protocol/advice/server-advice.ts";
-import { isSegment, type SegmentHead } from "./access-check.ts";
+import { isGenuine, type SegmentHead } from "./access-check.ts";
 import type { RequestedSegment, Segment } from "./requested-segment.ts";
 
 /** No check follows a refusal sooner, so that ten segments of 4 s cost at most one. */
@@ -19,6 +20,11 @@ export interface Accepted {
   readonly isCheck?: boolean;
 }
 
+interface Entry extends Accepted {
+  /** Kept, because a live stream may use a name again. */
+  listedBytes?: number | undefined;
+}
+
 interface Refused {
   readonly segment: Segment;
   readonly at: number;
@@ -27,13 +33,13 @@ interface Refused {
 
 /** Which of a title's segments the origin has lately sent this viewer, and which it has not. */
 export class AccessLog {
-  /** The page signs each request itself, so it does not know the URLs of later segments. */
-  signsEachRequest = false;
   readonly #now: () => number;
   readonly #sizeOf: (segment: Segment) => number | undefined;
-  /** Both are by `Segment.key`, the oldest first. `listedBytes` is kept, because a live stream may use a name again. */
-  readonly #accepted = new Map<string, Accepted & { listedBytes?: number | undefined }>();
+  /** Both are by `Segment.key`, the oldest first. */
+  readonly #accepted = new Map<string, Entry>();
   readonly #refused = new Map<string, Refused>();
+  /** Set while the page seems to sign each request itself: the URLs that were expected for the next segments. */
+  #expected: Set<string | undefined> | undefined;
 
   /** `sizeOf`: by a segment's hashes, if the page has those. */
   constructor(now: () => number, sizeOf: (segment: Segment) => number | undefined) {
@@ -41,11 +47,23 @@ export class AccessLog {
     this.#sizeOf = sizeOf;
   }
 
+  /**
+   * Without its later segments if their URLs are unknown. They are once the origin has refused a segment under the expected URL,
+   * and sent it under the player's. If the player then requests an expected URL, its signature was only renewed.
+   */
+  withKnownUrls(requested: RequestedSegment): RequestedSegment {
+    const { segment, ahead } = requested;
+    if (this.#expected?.has(segment.url)) this.#expected = undefined;
+    if (!this.#expected) return requested;
+    dropOldest(this.#expected.add(ahead[1]?.url), MAX_ENTRIES);
+    return { ...requested, ahead: [segment] };
+  }
+
   accepted(accepted: Accepted, requested: RequestedSegment): void {
     const { segment } = accepted;
     const { key, url } = segment;
     if ((this.#refused.get(key)?.segment.url ?? url) !== url) {
-      this.signsEachRequest = true;
+      this.#expected ??= new Set();
       this.#refused.clear();
     }
     this.#supersede(segment, requested);
@@ -58,22 +76,18 @@ export class AccessLog {
     dropOldest(this.#refused.set(segment.key, { segment, advice, at: this.#now() }), MAX_ENTRIES);
   }
 
+  /** `result`: what the origin responded to a check with. */
+  failed(segment: Segment, requested: RequestedSegment, result: string): void {
+    this.refused(segment, requested, accessRefused(withoutQuery(segment.name), result));
+  }
+
   /** Whether the origin has accepted a request since this time: on demand for one of `ahead`, live for any of the track. */
   vouchesFor(requested: RequestedSegment, since: number): boolean {
     const { isLive, ahead, hasInTrack } = requested;
     const found = isLive
       ? [...this.#accepted.values()].filter(({ segment }) => hasInTrack(segment))
       : ahead.flatMap(({ key }) => this.#accepted.get(key) ?? []);
-    return found.some((one) => {
-      const { segment, at, head, isCheck } = one;
-      if (at <= since) return false;
-      // The hashes of a later segment may come only after its check.
-      one.listedBytes ??= this.#sizeOf(segment);
-      if (isSegment(head, one.listedBytes)) return true;
-      // The sources of hashes report a download that differs.
-      if (isCheck) this.refused(segment, requested, accessRefused(segment.name, "another file"));
-      return false;
-    });
+    return found.some((one) => one.at > since && this.#verify(one, requested));
   }
 
   /** The latest in a segment's track, until the next check may be sent. */
@@ -81,6 +95,15 @@ export class AccessLog {
     const since = this.#now() - RETRY_MS;
     return lastOf([...this.#refused.values()].filter(({ segment, at }) => at > since && hasInTrack(segment)))
       ?.advice;
+  }
+
+  /** Compares a response with its segment's hashes, which may come only after the check. A check that differs has failed. */
+  #verify(entry: Entry, requested: RequestedSegment): boolean {
+    entry.listedBytes ??= this.#sizeOf(entry.segment);
+    if (isGenuine(entry.head, entry.listedBytes)) return true;
+    // The sources of hashes report a download that differs.
+    if (entry.isCheck) this.failed(entry.segment, requested, "another file");
+    return false;
   }
 
   /** Only the latest response counts: for a segment, and for a whole live track. */

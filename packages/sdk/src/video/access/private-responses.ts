@@ -1,21 +1,16 @@
 import type { GivenOptions } from "../../client/options.ts";
 import { isListedIn } from "../../client/segments/exclusions.ts";
 import { findOrigin } from "../../content/origin-patterns.ts";
+import { privateHeader } from "../../platform/origin/personal.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 
 /**
- * The header by which a response may differ between viewers, so that a shared cache must not pass it on (RFC 9111 §3, §4.1).
- * Many origins send `no-store` with what is the same for all, so it counts only where cookies may have selected the bytes.
+ * The header that keeps a shared cache from passing a segment on (RFC 9111 §3). Many origins send `no-store` with what is the
+ * same for all, so it counts only where cookies may have selected the bytes.
  */
-export function privateHeader(headers: Headers, mayCarryCookies: boolean): string | undefined {
-  const find = (name: string, values: string) => {
-    const value = new RegExp(`(?:^|,)\\s*(${values})\\s*(?:,|$)`, "i").exec(headers.get(name) ?? "")?.[1];
-    return value && `${name}: ${value}`;
-  };
-  return (
-    find("Cache-Control", mayCarryCookies ? "private|no-store" : "private") ??
-    find("Vary", "cookie|authorization|\\*")
-  );
+export function privateSegmentHeader(headers: Headers, mayCarryCookies: boolean): string | undefined {
+  const isNoStore = mayCarryCookies && /no-store/i.test(headers.get("cache-control") ?? "");
+  return privateHeader(headers) ?? (isNoStore ? "Cache-Control: no-store" : undefined);
 }
 
 export function mayCarryCookies(

@@ -4,6 +4,7 @@ import type { Playback } from "../../client/segments/playback.ts";
 import { nextSegments, type SegmentAddress } from "../../client/segments/played-segment.ts";
 import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 import { isOfTrack, type TrackNames, trackOfPair } from "../../content/track-names.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 
 const USUAL_SEGMENT_MS = 4 * second;
 
@@ -54,5 +55,5 @@ export function requestedSegment(
 
 /** For names without an order: the folder, and the file's name without its numbers and hashes. */
 function shapeOf(url: string): string {
-  return url.replace(/\?.*/s, "").replace(/[^/]*$/, (file) => file.replace(/[\da-z]{8,}|\d+/gi, "*"));
+  return withoutQuery(url).replace(/[^/]*$/, (file) => file.replace(/[\da-z]{8,}|\d+/gi, "*"));
 }

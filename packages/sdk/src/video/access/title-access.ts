@@ -6,14 +6,15 @@ import { rangeAt, rangeOf } from "../../client/segments/byte-ranges.ts";
 import type { LoadedSegment, Playback, SentRequest } from "../../client/segments/playback.ts";
 import type { SegmentAddress } from "../../client/segments/played-segment.ts";
 import { TrackNames } from "../../content/track-names.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { abortable, deferred, within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
-import { accessRefused, privateSegments } from "../../protocol/advice/server-advice.ts";
+import { privateSegments } from "../../protocol/advice/server-advice.ts";
 import { checkAccess, headOf } from "./access-check.ts";
 import { type Accepted, AccessLog } from "./access-log.ts";
-import { mayCarryCookies, privateHeader } from "./private-responses.ts";
+import { mayCarryCookies, privateSegmentHeader } from "./private-responses.ts";
 import { type RequestedSegment, requestedSegment, type Segment } from "./requested-segment.ts";
 
 /** How long an accepted request vouches for other segments, and when the next check starts, so that no segment waits for it. */
@@ -131,11 +132,8 @@ export class TitleAccess {
   }
 
   #requested(address: SegmentAddress, playback: Partial<Playback> = {}): RequestedSegment {
-    const requested = requestedSegment(address, playback, {
-      canonical: this.#parts.canonical(),
-      tracks: this.#tracks,
-    });
-    return this.#log.signsEachRequest ? { ...requested, ahead: [requested.segment] } : requested;
+    const names = { canonical: this.#parts.canonical(), tracks: this.#tracks };
+    return this.#log.withKnownUrls(requestedSegment(address, playback, names));
   }
 
   #isVouchedFor(requested: RequestedSegment, until: keyof typeof VOD = "holdsMs"): boolean {
@@ -161,8 +159,7 @@ export class TitleAccess {
     const done = checkAccess(fetch, segment, { init, listedBytes: this.#parts.sizeOf(segment) }).then(
       (head) => {
         this.#checks.delete(check);
-        if (typeof head === "string")
-          this.#log.refused(segment, requested, accessRefused(segment.name, head));
+        if (typeof head === "string") this.#log.failed(segment, requested, head);
         else this.#accept({ segment, at, head, isCheck: true }, requested, init);
       },
     );
@@ -179,11 +176,12 @@ export class TitleAccess {
   ): Advice | undefined {
     const { environment, sharesPrivate } = this.#parts;
     const { segment, head } = accepted;
-    const header = privateHeader(
+    const header = privateSegmentHeader(
       head.headers,
       mayCarryCookies(segment.url, sent?.credentials, environment.pageUrl),
     );
-    const refusal = header && !sharesPrivate(segment.url) ? privateSegments(segment.name, header) : undefined;
+    const refusal =
+      header && !sharesPrivate(segment.url) ? privateSegments(withoutQuery(segment.name), header) : undefined;
     if (refusal) this.#log.refused(segment, requested, refusal);
     else this.#log.accepted(accepted, requested);
     return refusal;

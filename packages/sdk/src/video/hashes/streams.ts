@@ -11,6 +11,7 @@ import type { LoadedSegment, Playback } from "../../client/segments/playback.ts"
 import type { LastingIndex } from "../../client/segments/stored/title-index.ts";
 import { notListed, UnlistedCount } from "../../client/segments/unlisted.ts";
 import { placeOf } from "../../content/segment-query.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import { within } from "../../platform/timers.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import { asProblem } from "../../protocol/advice/problems.ts";
@@ -308,7 +309,7 @@ export class Streams implements Hooks, SegmentServer {
       stream.hashes = new ServiceStream({ playlist, isLive, service, lasting }, this.#parts);
     } else if (!hashes && playlistOf(playback)) {
       const beside = new URL("rivulet.json", playlist);
-      if (session.manifests.all.some(({ file }) => file.url.split("?")[0] === beside.href)) return undefined;
+      if (session.manifests.all.some(({ file }) => withoutQuery(file.url) === beside.href)) return undefined;
       // A token for the playlist mostly admits to its folder.
       beside.search = new URL(playlist).search;
       stream.hashes = new FoundManifest(beside.href, this.#parts);

@@ -1,4 +1,5 @@
 import { NAMED_SEGMENTS, type NamedSegment } from "../../content/segment-query.ts";
+import { withoutQuery } from "../../content/url-query.ts";
 import type { DashFragmentRequest, DashListedSegment, DashSegmentTemplate } from "./dash-api.ts";
 
 /** Durations in an MPD are rounded: a segment that would begin this close to the end of its period does not exist, s. */
@@ -21,7 +22,7 @@ export function dashSegments(url: string, request: DashFragmentRequest): NamedSe
     : (SegmentList?.SegmentURL ?? segments ?? []).slice(first, first + NAMED_SEGMENTS);
   const pathOf = (one?: DashListedSegment) => (one?.media ?? "").replace(/^(\.+\/)+|\?.*/g, "");
   const own = pathOf(listed[0]);
-  const at = url.replace(/\?.*/, "").lastIndexOf(own);
+  const at = withoutQuery(url).lastIndexOf(own);
   if (at < 0) return [];
   return listed.map((one) => {
     const [offset = 0, last] = one.mediaRange?.split("-").map(Number) ?? [];

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { decoded } from "../../../content/url-path.ts";
+import { withoutQuery } from "../../../content/url-query.ts";
 
 const TEMPLATE = /\s(?:media|initialization|index)\s*=\s*["']([^"']*\$[^"']*)["']/g;
 const REPRESENTATION = /<Representation\s(?:[^<>]*\s)?id\s*=\s*["']([^"']*)["']/g;
@@ -28,7 +29,7 @@ export function templatedPaths(mpd: string, folder: string, paths: readonly stri
 
 /** The site's folder may be served under any part of an absolute URL. */
 function placesOf(url: string, folder: string): string[] {
-  const path = url.replace(/\?.*/s, "");
+  const path = withoutQuery(url);
   if (!/^(https?:)?\//i.test(path)) return [posix.join(folder, path)];
   return Array.from(path.matchAll(/\//g), ({ index }) => path.slice(index + 1));
 }
