@@ -30,8 +30,11 @@ const WITHOUT_DETAILS: Readonly<Record<CauseName, () => Omit<Advice, "cause">>> 
   "unknown-player": player.unknownPlayer,
   "native-playback": player.nativePlayback,
   "player-bypass": () => player.playerBypass("The page's console names the setting that causes this."),
-  "private-segments": server.privateSegments,
-  "access-refused": server.accessRefused,
+  "private-segments": () => ({
+    ...server.privateSegments("", ""),
+    why: "Segments have Cache-Control: private or no-store, or a Vary such as Cookie, so viewers may get different bytes.",
+  }),
+  "access-refused": () => server.accessRefused("a later segment", "an error or another file"),
   "urls-differ": server.urlsDiffer,
   "service-off": server.serviceOff,
   "not-mapped": () => ({

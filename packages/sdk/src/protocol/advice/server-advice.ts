@@ -47,7 +47,7 @@ export function websocketRefused(): Advice {
 }
 
 /** `segment`: without its query, which may be a credential. */
-export function privateSegments(segment = "A segment", header = "Cache-Control: private"): Advice {
+export function privateSegments(segment: string, header: string): Advice {
   return {
     cause: "private-segments",
     why: `${segment} has "${header}", so viewers may get different bytes.`,
@@ -56,7 +56,7 @@ export function privateSegments(segment = "A segment", header = "Cache-Control: 
 }
 
 /** `segment`: likewise. `result`: what the origin responded with. */
-export function accessRefused(segment = "a later segment", result = "no segment"): Advice {
+export function accessRefused(segment: string, result: string): Advice {
   return {
     cause: "access-refused",
     why: `The access check, a request for one byte of ${segment}, got ${result}.`,
