@@ -38,7 +38,7 @@ fullTest(
     assert.ok(of("piece").length < (20 * MIB) / PIECE_BYTES);
     assert.ok(isSame(await bytesIn(await rivulet.fetch("/large.zip")), large));
     assert.ok(isSame(await bytesIn(unread), large));
-    assert.equal(origin.log.requests("/large.zip").length, 1);
+    assert.equal(origin.log.downloads("/large.zip").length, 1);
   },
 );
 
