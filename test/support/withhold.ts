@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
+import { SMALL_RESOURCE_BYTES } from "#sdk/engine/options.ts";
 import type { TestOrigin } from "./test-origin.ts";
 import { isProbe } from "./test-origin-log.ts";
 
@@ -33,4 +34,12 @@ export function withhold({ server }: Pick<TestOrigin, "server">, isWithheld: IsW
     waiting = undefined;
     for (const respond of released) respond();
   };
+}
+
+/** Withholds these files, but not their init segments and indexes: no peer is asked for a range that small. */
+export function withholdMedia(origin: Pick<TestOrigin, "server">, names: readonly string[]): () => void {
+  return withhold(origin, (path, start, { range = "" }) => {
+    const isSmall = Number(/-(\d+)$/.exec(range)?.[1]) - start < SMALL_RESOURCE_BYTES;
+    return !isSmall && names.some((name) => path.endsWith(`/${name}`));
+  });
 }

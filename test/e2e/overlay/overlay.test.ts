@@ -151,7 +151,7 @@ fullTest(
     const { stage, superPeer } = await site(t);
     stage.origin.files.set(
       "/late.html",
-      serverlessPage(["nonsense", superPeer.address], `data-signal="${stage.signalUrl}" data-gateway="x"`),
+      serverlessPage(["nonsense", superPeer.address], `data-signal="${stage.signalUrl}"`),
     );
     const held = deferred();
     const viewer = await stage.open("/blank.html");
@@ -164,8 +164,7 @@ fullTest(
     await waitForStats(viewer, ({ tracker }) => tracker === "up");
     held.resolve();
     await waitForStats(viewer, ({ peers }) => peers.length === 1);
-    for (const word of ["nonsense", "data-gateways"])
-      assert.equal(viewer.console.filter((line) => line.includes(word)).length, 1);
+    assert.equal(viewer.console.filter((line) => line.includes("nonsense")).length, 1);
   },
 );
 
@@ -191,6 +190,10 @@ fullTest("a site that lacks the overlay's script is told so once, and keeps work
     const viewer = await stage.open("/lacking.html");
     assertRight(stage, await fetchAll(viewer, [NAME]));
     await waitFor(() => viewer.page.evaluate(`Rivulet.current.state === "${state}"`));
-    assert.equal(viewer.console.filter((line) => /rivulet-network.js\S* did not load/.test(line)).length, 1);
+    assert.equal(
+      viewer.console.filter((line) => /rivulet-network.js\S* did not load/.test(line)).length,
+      1,
+      viewer.console.join("\n"),
+    );
   }
 });

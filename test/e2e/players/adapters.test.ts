@@ -177,7 +177,7 @@ for (const player of casesOf(Object.keys(PLAYERS) as PlayerName[]))
       assert.deepEqual(failed(await eventsOf(second, "tag")), failed(failures));
       assert.deepEqual((await load(seeder, { player, source: "tag" })).events, events);
       // With so short a buffer, the origin could win the race for every segment.
-      stage.origin.faults.set(`/assets/${last}`, { silent: true });
+      stage.origin.faults.set(`/assets/${last}`, { silent: true, exceptProbes: true });
       assert.deepEqual((await load(second, { player, source: "tag" })).events, events);
     });
 

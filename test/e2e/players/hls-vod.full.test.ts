@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, afterEach, before, describe, it } from "node:test";
 import { holdResponses } from "../../support/hold-responses.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
+import { withholdMedia } from "../../support/withhold.ts";
 import { SEGMENT_SECONDS, tsPlaylist, tsSegment } from "./support/hls-segments.ts";
 import {
   assertShown,
@@ -68,14 +69,14 @@ describe("a video that hls.js plays through Rivulet", () => {
     );
   });
 
-  it("plays in fragmented MP4 and in byte ranges too, and comes from peers in each format", async () => {
+  it("plays in fragmented MP4 and in byte ranges too, and comes from peers in each format", async (t) => {
     const first = await openViewer(stage);
     const second = await openViewer(stage);
     await waitForStats(second, ({ peers }) => peers.length > 0);
     for (const [playlist, pattern] of Object.values(FORMATS)) {
       const files = Object.keys(stage.media).filter((name) => pattern.test(name));
       await loadThrough(first, playlist, { seconds: SECONDS });
-      holdResponses(stage.origin, ...files.map((name) => `/assets/${name}`));
+      t.after(withholdMedia(stage.origin, files));
       assertShown(stage, await playThrough(second, playlist, { rate: 8 }));
     }
   });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
+import { isAccessCheck } from "#test/support/withhold.ts";
 import { type Chromium, launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { resourceOf } from "../../support/client/sample.ts";
 import { type Firefox, launchFirefox } from "../../support/firefox.ts";
@@ -68,7 +69,9 @@ async function newcomer(
   await play(viewer, upTo(count).slice(1));
   const { peerBytes } = await stats(viewer);
   await viewer.close();
-  const sent = cdn.log.requests().filter(({ path }) => path.endsWith(".ts"));
+  const sent = cdn.log
+    .requests()
+    .filter(({ path, headers }) => path.endsWith(".ts") && !isAccessCheck(headers));
   const savedBytes = count * SIZE - sent.reduce((sum, { bytes }) => sum + bytes, 0);
   assert.ok(peerBytes <= 1.03 * savedBytes, `${peerBytes} bytes were reported, and ${savedBytes} saved`);
   return savedBytes;

@@ -76,6 +76,6 @@ describe("a short code", { timeout: 180_000 }, () => {
     const { status, stdout, stderr } = await startCli(context, ["send", file, "--code", "--signal", url])
       .ended;
     assert.deepEqual([status, stdout], [1, ""]);
-    assert.match(stderr, /^.*has no short codes.*\n$/);
+    assert.match(stderr, /^.*has short codes turned off.*\n$/);
   });
 });

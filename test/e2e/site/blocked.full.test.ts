@@ -56,7 +56,11 @@ function dials({ page }: Pick<Viewer, "page">): Promise<string[]> {
 }
 
 function kept({ page }: Pick<Viewer, "page">): Promise<string[]> {
-  return page.evaluate(() => Object.keys(localStorage).sort());
+  return page.evaluate(() =>
+    Object.keys(localStorage)
+      .filter((key) => !key.endsWith("confirmed files"))
+      .sort(),
+  );
 }
 
 describe("where no WebRTC comes through", () => {

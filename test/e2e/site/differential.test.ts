@@ -11,13 +11,14 @@ import { cdnCases, isShared, onCdn } from "../../support/differential/cdn-site.t
 import {
   assertSame,
   assertSameSource,
+  assertSmallChecks,
   assertUnchanged,
   needsPunctualPeers,
   observe,
   type Seen,
   withCorsType,
 } from "../../support/differential/compare.ts";
-import { type Load, startGeneratedOrigin } from "../../support/differential/generated-origin.ts";
+import { HOLDER, type Load, startGeneratedOrigin } from "../../support/differential/generated-origin.ts";
 import { type GeneratedFile, generateSite } from "../../support/differential/generated-site.ts";
 import { describeHang, WORKER_LOG_SCRIPT } from "../../support/differential/hang-report.ts";
 import { fullTest, isFull } from "../../support/full.ts";
@@ -143,6 +144,7 @@ async function visit({ origin, peers }: Site, page: Page, { get = "fetch", files
   });
   // Otherwise the next visitor may dial this one, and plan with a peer that never connects.
   for (const peer of peers) await connected(peer, peers.length - 1);
+  for (const load of loads.values()) assertSmallChecks(load, peers.length);
   return (file: GeneratedFile) => ({
     seen: seen[files.indexOf(file)] ?? assert.fail(),
     load: loads.get(file) ?? assert.fail(),
@@ -159,6 +161,7 @@ interface VisitOptions {
 /** It has the held files, from the page's own host. */
 async function addPeer({ open, peers }: Site, files: readonly GeneratedFile[]): Promise<void> {
   const peer = await open("/script.html");
+  await peer.setUserAgent({ userAgent: (await peer.browser().userAgent()) + HOLDER });
   await connected(peer, peers.length);
   const held = files.flatMap(({ path, isHeld }) => (isHeld ? [{ url: path }] : []));
   await request(peer, "(url) => Rivulet.current.fetch(url)", held);

@@ -88,8 +88,13 @@ describe("the engine's worker", () => {
   });
 
   fullTest("uploads while its page is blocked", async () => {
-    const [seeder, viewer] = [await open(), await open()];
+    const [seeder, earlier] = [await open(), await open()];
     await fetchAll(seeder, ["a.bin"]);
+    // The page checks a file with the origin before its first upload.
+    await waitForStats(earlier, ({ peers }) => peers.length === 1);
+    await fetchAll(earlier, ["a.bin"]);
+    await earlier.page.goto("about:blank");
+    const viewer = await open();
     await waitForStats(viewer, ({ peers }) => peers.length === 1);
     const fetched = waitFor(() => stage.origin.log.requests("/blank.html").length > 0).then(() =>
       fetchAll(viewer, ["a.bin"]),

@@ -225,10 +225,9 @@ for (const [kind, options] of Object.entries({
     await site.holder(["/a.txt"]);
     site.stall(["/a.txt"]);
     assert.deepEqual(await seenBy(site.visit("/index.html")), plain);
-    // CORS hides Content-Encoding, so only a probe tells a compressed response from another version.
-    const probes = "hasCdn" in options ? 1 : 0;
-    assert.equal(site.origin.log.requests("/a.txt").length, 1 + probes);
-    assert.ok(site.origin.log.bytes("/a.txt") <= STALL_BYTES + probes);
+    // The holder checks the file, or on a CDN the visitor probes it: CORS hides Content-Encoding.
+    assert.equal(site.origin.log.requests("/a.txt").length, 2);
+    assert.ok(site.origin.log.bytes("/a.txt") <= STALL_BYTES + 1);
   });
 
 for (const [where, at, isDated] of [

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { lastByteRange } from "#sdk/client/bodies/hidden-range.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { keepRunning, visit } from "#test/install/support/running.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";
@@ -102,8 +103,8 @@ fullTest(
     await waitForStats(second, ({ prefetchedBytes }) => prefetchedBytes === PHOTO.length);
     assert.equal(await second.page.evaluate("Rivulet.controlled"), true);
     await second.page.waitForFunction(shown);
-    // The probe is cancelled on its headers, so its one byte may never be sent.
+    // The holder's check and the visitor's probe are cancelled on their headers, so their bytes may never be sent.
     const ranges = site.log.requests("/alps.jpg").map(({ range }) => range);
-    assert.deepEqual(ranges, [undefined, "bytes=0-0"]);
+    assert.deepEqual(ranges, [undefined, lastByteRange(PHOTO.length), "bytes=0-0"]);
   },
 );

@@ -209,13 +209,13 @@ describe("a site's Service Worker", () => {
     assert.equal(await controlled(viewer.page), true);
   });
 
-  fullTest("brings what the origin cannot from one complete peer", async () => {
+  fullTest("brings from one complete peer what the origin confirms but cannot send", async () => {
     const other = await stage.open("/worker.html");
     assert.equal(await controlled(other.page), true);
     await get(viewer.page, "/assets/late.bin");
     await waitUntilImported(viewer.page, stage.origin.files.get("/assets/late.bin") as Uint8Array);
     await waitForStats(other, ({ peers }) => peers.length > 0);
-    stage.origin.faults.set("/assets/late.bin", { status: 503 });
+    stage.origin.faults.set("/assets/late.bin", { status: 503, exceptProbes: true });
     const got = await get(other.page, "/assets/late.bin");
     assert.deepEqual([got.status, got.hash], [200, stage.hashes.get("late.bin")]);
     assert.equal((await stats(other)).peerBytes, 400_000);

@@ -182,7 +182,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
       `<meta http-equiv="Content-Security-Policy" content="${policy}">${tag}${IMAGE}`,
     );
     await seesImage(viewer);
-    assert.match((await complaints(viewer)).join("\n"), /rivulet-engine\.js\S* did not load.* in the CSP/);
+    assert.match((await complaints(viewer)).join("\n"), /rivulet-site\.js\S* did not load.* in the CSP/);
     await viewer.close();
   });
 

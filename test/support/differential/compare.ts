@@ -94,6 +94,10 @@ function getsOneByte(request: string): boolean {
   return isProbe(/^GET (\S+)/.exec(request)?.[1]);
 }
 
+function isSmall(request: string): boolean {
+  return getsOneByte(request) || request.startsWith("HEAD");
+}
+
 function describe({ bytes, changed, ...traits }: GeneratedFile, plain: Visit, rivulet: Visit): string {
   return JSON.stringify({ ...traits, sizeBytes: bytes.length, plain, rivulet });
 }
@@ -159,6 +163,11 @@ export function assertSameSource(file: GeneratedFile, plain: Visit, rivulet: Vis
   assert.deepEqual(sourceOf(rivulet.seen), sourceOf(plain.seen), describe(file, plain, rivulet));
 }
 
+/** Each holder sends at most one request for a file, a small one. */
+export function assertSmallChecks({ checks }: Load, holders: number): void {
+  assert.ok(checks.length <= holders && checks.every(isSmall), `The holders sent ${checks}`);
+}
+
 /** The page sees exactly the same, even if peers have the file, and the CDN gets at most one more request, a small one. */
 export function assertUnchanged(file: GeneratedFile, plain: Visit, rivulet: Visit): void {
   const what = describe(file, plain, rivulet);
@@ -167,8 +176,5 @@ export function assertUnchanged(file: GeneratedFile, plain: Visit, rivulet: Visi
   for (const request of plain.load.requests)
     if (added.includes(request)) added.splice(added.indexOf(request), 1);
   assert.ok(added.length <= 1, `More requests: ${what}`);
-  assert.ok(
-    added.every((request) => getsOneByte(request) || request.startsWith("HEAD")),
-    `A large request: ${what}`,
-  );
+  assert.ok(added.every(isSmall), `A large request: ${what}`);
 }

@@ -15,9 +15,14 @@ const SHORT_PART_BYTES = 96 * KIB;
 const PUBLISHED = "Mon, 01 Jan 2024 00:00:00 GMT";
 const EDITED = "Tue, 02 Jan 2024 00:00:00 GMT";
 
+/** The end of a holder's user agent. */
+export const HOLDER = " Holder";
+
 /** What one file cost the origin. */
 export interface Load {
   requests: string[];
+  /** Those of the holders, which count nowhere else. */
+  checks: string[];
   bytes: number;
   /** Those of them in responses to requests with a Range header. */
   rangeBytes: number;
@@ -83,7 +88,7 @@ export async function startGeneratedOrigin(
     beginVisit(given) {
       resumed = given;
       loads = new Map(
-        files.map((file) => [file, { requests: [], bytes: 0, rangeBytes: 0, openResponses: 0 }]),
+        files.map((file) => [file, { requests: [], checks: [], bytes: 0, rangeBytes: 0, openResponses: 0 }]),
       );
       return loads;
     },
@@ -126,17 +131,19 @@ interface Serving {
 }
 
 async function serve(
-  { file, load, blockMs, resumed }: Serving,
+  { file, load: visit, blockMs, resumed }: Serving,
   request: IncomingMessage,
   response: ServerResponse,
 ) {
   const { url = "", method, headers } = request;
-  const trouble = load ? file.trouble : "none";
+  const isHolder = headers["user-agent"]?.endsWith(HOLDER);
+  const load = isHolder ? undefined : visit;
+  const trouble = visit ? file.trouble : "none";
   // A redirect and what it leads to count as one request.
   if (trouble === "redirect" && !url.startsWith("/moved"))
     return response.writeHead(302, { location: `/moved${url}` }).end();
   const parts = [method, headers.range, headers["cache-control"], headers.cookie];
-  load?.requests.push(parts.filter(Boolean).join(" "));
+  visit?.[isHolder ? "checks" : "requests"].push(parts.filter(Boolean).join(" "));
   if (method === "OPTIONS") return response.writeHead(204).end();
   if (load) {
     load.openResponses++;
@@ -144,8 +151,9 @@ async function serve(
   }
   // After a silent close Chromium repeats the request on each of its idle connections, whose number is chance.
   // Headers that contradict each other are a network error too, and are not retried.
+  // The response has no socket while the one before it on that connection has not ended.
   if (trouble === "dropped" && headers["user-agent"]?.includes("Chrome"))
-    return response.socket?.end("HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 2\r\n\r\n");
+    return request.socket.end("HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 2\r\n\r\n");
   if (trouble === "dropped") return response.destroy();
   if (typeof trouble === "number")
     return response.writeHead(trouble, { "retry-after": "1", "content-type": "text/plain" }).end("Not now.");
@@ -154,7 +162,7 @@ async function serve(
   const isOther = url.replace("/moved", "") !== file.path;
   const isChanged =
     /edited|longer|shorter/.test(trouble) ||
-    (trouble === "deployed" && load?.bytes !== 0) ||
+    (trouble === "deployed" && visit?.bytes !== 0) ||
     (trouble === "by-cookie" && headers.cookie !== undefined);
   let body = isOther || isChanged ? file.changed : file.bytes;
   const head: Record<string, string> = {

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import type { RivuletStats } from "#sdk/entries/index.ts";
+import { isAccessCheck } from "#test/support/withhold.ts";
 import { holdResponses } from "../../../support/hold-responses.ts";
-import { openStage, type Viewer } from "../../../support/pages/stage.ts";
+import { blankPage, openStage, type Viewer } from "../../../support/pages/stage.ts";
 import { fetchAll, stats } from "../../../support/pages/visit.ts";
 import { isFromBusyMachine } from "./hls-errors.ts";
 import { untilReceived } from "./peer-bytes.ts";
@@ -98,7 +99,8 @@ export async function openOwnSettingsStage() {
   for (const [name, text] of Object.entries(mediaPlaylists())) put(`/assets/${name}`, text);
   const asked: AskedSegment[] = [];
   stage.origin.server.on("request", ({ url = "", method, headers }) => {
-    if (method === "GET" && /^\/assets\/.*\.(m4s|mp4)/.test(url)) asked.push({ url, headers });
+    if (method === "GET" && /^\/assets\/.*\.(m4s|mp4)/.test(url) && !isAccessCheck(headers))
+      asked.push({ url, headers });
   });
   let pages = 0;
 
@@ -146,7 +148,9 @@ window.watched = (async () => {
     return stage.open(`${path}.html`);
   };
 
-  const seeder = await stage.open("/bench.html");
+  // It serves the viewers of all tests.
+  put("/seeder.html", blankPage(stage.signalUrl, 'data-store="memory" data-max-upload-ratio="Infinity"'));
+  const seeder = await stage.open("/seeder.html");
   await seeder.page.evaluate("Rivulet.current.ready");
   await fetchAll(seeder, LATER_SEGMENTS);
 

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { it, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { casesOf, fullTest } from "../../../support/full.ts";
-import { holdResponses } from "../../../support/hold-responses.ts";
 import { fetchAll, segmentBytes, stats, waitForStats } from "../../../support/pages/visit.ts";
 import { waitFor } from "../../../support/wait-for.ts";
+import { withholdMedia } from "../../../support/withhold.ts";
 import { complaints } from "./cdn-stage.ts";
 import { untilReceived } from "./peer-bytes.ts";
 import {
@@ -41,7 +41,7 @@ export function testPlayer(player: PlayerName, playlists: Readonly<Record<string
     await fetchAll(seeder, names);
     // Init segments are too small for peers.
     const segments = names.filter((name) => !name.includes("head"));
-    holdResponses(stage.origin, ...segments.map((name) => `/assets/${name}`));
+    withholdMedia(stage.origin, segments);
     for (const [format, playlist] of casesOf(Object.entries(playlists)))
       await t.test(format, async (t) => {
         const viewer = await openPlayer(stage);

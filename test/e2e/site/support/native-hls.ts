@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { startSignalingServer } from "#signaling/index.ts";
+import { isAccessCheck } from "#test/support/withhold.ts";
 import { shareChromium } from "../../../support/chromium.ts";
 import { manifestOf } from "../../../support/client/sample.ts";
 import { watchedPage } from "../../../support/pages/watched-page.ts";
@@ -25,7 +26,7 @@ export async function openNativeStage() {
   let isHeld = (_path: string) => false;
   // The manifest service is no viewer.
   const paceOf = ({ url = "", headers }: IncomingMessage) =>
-    /Chrome/.test(headers["user-agent"] ?? "") && isHeld(url) ? HELD : undefined;
+    /Chrome/.test(headers["user-agent"] ?? "") && isHeld(url) && !isAccessCheck(headers) ? HELD : undefined;
   const site = await startTestOrigin({ mounts: { "/sdk/": distDir }, cors: false, paceOf });
   site.files.set("/rivulet-sw.js", new Uint8Array(await readFile(`${distDir}rivulet-sw.js`)));
   const [cdn, closedCdn] = (
