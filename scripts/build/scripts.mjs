@@ -47,7 +47,7 @@ export const EXTENSIONS = {
 /** These load after it, and it has their hashes. */
 const LATE = { native: "site/native-hls/index.ts", panel: "entries/panel-script.ts", ...EXTENSIONS };
 /** Only `@rivulet/sdk/lazy` loads these. */
-const FOR_APPS = { app: "entries/app-script.ts" };
+const FOR_APPS = { app: "entries/app-script.ts", forget: "site/forget.ts" };
 
 /** An esbuild plugin: `import()` of a script's entry imports that script, so that apps and tags load the same code. */
 export const importBuiltScripts = {

@@ -1,5 +1,4 @@
-// `rivulet-app.js`: what only `@rivulet/sdk/lazy` loads.
+// `rivulet-app.js`: starts the engine for `@rivulet/sdk/lazy`.
 
 export { VERSION as version } from "../base/version.ts";
 export { startOwnEngine } from "../page/own-engine.ts";
-export { forget } from "../site/forget.ts";

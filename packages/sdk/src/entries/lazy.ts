@@ -45,11 +45,9 @@ function explained<Module>(name: string, loading: Promise<Module>): Promise<Modu
   });
 }
 
-const loadApp = () => explained("app", import("./app-script.ts"));
-
 const loader: AppLoader = {
   load: (name) => explained(name, IMPORTS[name]()),
-  loadApp,
+  loadApp: () => explained("app", import("./app-script.ts")),
   preload: (name) => void IMPORTS[name]().catch(() => undefined),
   get workerUrl() {
     // Bundlers copy the file for exactly this expression. Next.js makes it a relative URL.
@@ -95,7 +93,7 @@ export const Rivulet = LazyRivulet as unknown as typeof WholeRivulet;
 export async function forget(): Promise<void> {
   await Promise.all([...instances].map((rivulet) => rivulet.destroy()));
   // Nothing was stored there.
-  if (!isOldBrowser()) await (await loadApp()).forget();
+  if (!isOldBrowser()) await (await explained("forget", import("../site/forget.ts"))).forget();
 }
 
 /** Shows or hides the debug panel of the newest instance, as Alt+Shift+R does. Only in `@rivulet/sdk/lazy`. */
