@@ -144,7 +144,8 @@ async function visit({ origin, peers }: Site, page: Page, { get = "fetch", files
   });
   // Otherwise the next visitor may dial this one, and plan with a peer that never connects.
   for (const peer of peers) await connected(peer, peers.length - 1);
-  for (const load of loads.values()) assertSmallChecks(load, peers.length);
+  // A holder whose check fails on the page's host also tries the mirror.
+  for (const load of loads.values()) assertSmallChecks(load, peers.length * (base ? 2 : 1));
   return (file: GeneratedFile) => ({
     seen: seen[files.indexOf(file)] ?? assert.fail(),
     load: loads.get(file) ?? assert.fail(),

@@ -163,9 +163,9 @@ export function assertSameSource(file: GeneratedFile, plain: Visit, rivulet: Vis
   assert.deepEqual(sourceOf(rivulet.seen), sourceOf(plain.seen), describe(file, plain, rivulet));
 }
 
-/** Each holder sends at most one request for a file, a small one. */
-export function assertSmallChecks({ checks }: Load, holders: number): void {
-  assert.ok(checks.length <= holders && checks.every(isSmall), `The holders sent ${checks}`);
+/** The holders send only small requests for a file, and at most so many. */
+export function assertSmallChecks({ checks }: Load, most: number): void {
+  assert.ok(checks.length <= most && checks.every(isSmall), `The holders sent ${checks}`);
 }
 
 /** The page sees exactly the same, even if peers have the file, and the CDN gets at most one more request, a small one. */
