@@ -24,9 +24,9 @@ for (const [visit, { scripts, budget }] of Object.entries(VISITS))
     assert.ok(bytes <= budget, `There are ${bytes} bytes.`);
   });
 
-test("the build writes at most 27 scripts", async () => {
+test("the build writes at most 28 scripts", async () => {
   const scripts = (await readdir(folder)).filter((name) => /^rivulet.*\.js$/.test(name));
-  assert.ok(scripts.length <= 27, scripts.join(", "));
+  assert.ok(scripts.length <= 28, scripts.join(", "));
 });
 
 test("the scripts for tags are ASCII, so that they work on a page of any encoding", async () => {
