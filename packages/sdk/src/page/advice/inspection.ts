@@ -4,7 +4,6 @@ import { servedResources } from "../../client/manifest/served-resources.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import type { Playback } from "../../client/segments/playback.ts";
 import { decoded } from "../../content/url-path.ts";
-import { withoutQuery } from "../../content/url-query.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import { adviceOfBypass } from "../../protocol/advice/file-advice.ts";
 import {
@@ -84,8 +83,15 @@ function delayOf(script: Element | null): string | undefined {
 export function inspectRequest({ file, personalHeader, page }: Symptoms): Advice | undefined {
   const { bypassed } = pageNotes();
   if (bypassed && servedResources(page.options)(bypassed.url))
-    return adviceOfBypass(bypassed.bypass, withoutQuery(bypassed.url), location.origin);
-  return file && personalHeader ? personalRequest(withoutQuery(file.url), personalHeader) : undefined;
+    return adviceOfBypass(bypassed.bypass, withoutQueryOrFragment(bypassed.url), location.origin);
+  return file && personalHeader
+    ? personalRequest(withoutQueryOrFragment(file.url), personalHeader)
+    : undefined;
+}
+
+/** Either may be a credential. */
+function withoutQueryOrFragment(url: string): string {
+  return url.replace(/[?#].*/s, "");
 }
 
 export async function inspectFile({
@@ -98,7 +104,7 @@ export async function inspectFile({
   const { originBytes, storeBytes, peer } = rivulet.stats;
   // With a script tag, the Service Worker may share it, and the tag says so itself where there is none.
   if (PLAYLIST.test(file.url)) return "Rivulet" in window ? undefined : nativePlayback(false);
-  const url = withoutQuery(file.url);
+  const url = withoutQueryOrFragment(file.url);
   if (!manifest) {
     if (originBytes + storeBytes > 0) return undefined;
     if (file.isVideo) return plainVideo(url);
