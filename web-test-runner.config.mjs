@@ -3,7 +3,7 @@ import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromeLauncher } from "@web/test-runner";
 import { build } from "esbuild";
-import { CHROMIUM_ARGS, findProgram } from "./scripts/setup/programs.mjs";
+import { CHROMIUM_ARGS, findProgram } from "./scripts/setup/programs.ts";
 
 const minute = 60_000;
 const rootDir = fileURLToPath(new URL(".", import.meta.url));
@@ -55,7 +55,7 @@ function bundlingPlugin() {
   };
 }
 
-/** Prints what failed, as scripts/test/reporter.mjs does, and the last line that scripts/test/test.mjs reads. */
+/** Prints what failed, as scripts/test/reporter.ts does, and the last line that scripts/test/test.ts reads. */
 function countReporter() {
   const isVerbose = process.env.RIVULET_TEST_VERBOSE === "1";
   const totals = { passed: 0, failed: 0 };

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { Page } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
-import { root } from "../scripts/root.mjs";
+import { root } from "../scripts/root.ts";
 import { broadcast, MEDIAMTX, NGINX_RTMP } from "../test/e2e/players/support/live-servers.ts";
 import { IN_PARALLEL, launchChromium } from "../test/support/chromium.ts";
 import { stats } from "../test/support/pages/visit.ts";

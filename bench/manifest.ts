@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { root } from "../scripts/root.mjs";
+import { root } from "../scripts/root.ts";
 import { positiveInteger, readArguments } from "./support/arguments.ts";
 import { medianAndRange, metric, printTable } from "./support/results.ts";
 

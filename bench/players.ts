@@ -1,7 +1,7 @@
 // The offload of a second VOD viewer in hls.js, Shaka Player, dash.js and Video.js, by the CDN's log.
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { root } from "../scripts/root.mjs";
+import { root } from "../scripts/root.ts";
 import { type CdnStage, openCdnStage } from "../test/e2e/players/support/cdn-stage.ts";
 import { longFiles, longPlaylists } from "../test/e2e/players/support/long-video.ts";
 import { waitFor } from "../test/support/wait-for.ts";

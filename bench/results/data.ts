@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 
 export const DATA_FILE = "bench/results.json";
 /** The results of a changed source, until all are measured. The pages never mix two sources. */

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { chart } from "./chart.ts";
 import { type Results, readResults } from "./data.ts";
 import { placeholderText } from "./figures.ts";

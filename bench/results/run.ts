@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { type Figures, figuresOf, ofSeeds, type Result } from "./data.ts";
 import { commandOf, type Measurement, TRACES } from "./measurements.ts";
 import { saturationOf, watchOthers } from "./saturation.ts";
@@ -31,7 +31,7 @@ export async function measure(name: string, measurement: Measurement, traces: st
 
 async function bench(name: string, args: readonly string[]): Promise<Pick<Result, "saturated" | "figures">> {
   const othersShare = watchOthers();
-  const figures = await run(name, ["scripts/bench.mjs", ...args]);
+  const figures = await run(name, ["scripts/bench.ts", ...args]);
   await pause(EXIT_MS);
   const saturated = saturationOf(figures, othersShare());
   return { ...(saturated && { saturated }), figures };
@@ -45,7 +45,7 @@ async function simulate(
 ): Promise<Pick<Result, "figures">> {
   const all: Figures[] = [];
   for (let seed = 1; seed <= seeds; seed++)
-    all.push(await run(`${name}-${seed}`, ["scripts/sim.mjs", ...args, "--seed", `${seed}`, "--out", LOGS]));
+    all.push(await run(`${name}-${seed}`, ["scripts/sim.ts", ...args, "--seed", `${seed}`, "--out", LOGS]));
   return { figures: ofSeeds(all) };
 }
 

@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
 import { join } from "node:path";
-import { root } from "../../scripts/root.mjs";
-import { ensureProgram } from "../../scripts/setup/programs.mjs";
+import { root } from "../../scripts/root.ts";
+import { ensureProgram } from "../../scripts/setup/programs.ts";
 import type { Subject } from "./data.ts";
 
 const SOURCES = ["packages/sdk/src", "packages/signaling/src"];

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { program } from "../../scripts/setup/programs.mjs";
+import { program } from "../../scripts/setup/programs.ts";
 
 /** Cache of encoded videos. */
 export const MEDIA_CACHE = new URL("../../node_modules/.cache/rivulet-media/", import.meta.url);

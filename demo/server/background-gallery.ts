@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { draftOf } from "../assets/generate.ts";
 
 const PROGRAM = fileURLToPath(new URL("../assets/generate-main.ts", import.meta.url));

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 // TypeScript 7 has no stable API for its parser.
 import ts from "@typescript/typescript6";
-import { root } from "../root.mjs";
+import { root } from "../root.ts";
 
 export const SDK = "packages/sdk/src";
 export const SIGNALING = "packages/signaling/src";

@@ -2,7 +2,7 @@
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeResultPages } from "../../bench/results/pages.ts";
-import { root } from "../root.mjs";
+import { root } from "../root.ts";
 import { FOLDER, referencePages, WRITTEN_PAGES } from "./reference.ts";
 
 const pages = await referencePages();

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 // TypeScript 7 has no stable interface for programs.
 import ts from "@typescript/typescript6";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 
 export const PACKAGES = ["sdk", "signaling"];
 

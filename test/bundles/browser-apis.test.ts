@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { before, test } from "node:test";
 import { transform } from "esbuild";
-import { browserOptions } from "../../scripts/build/browser.mjs";
-import { root } from "../../scripts/root.mjs";
+import { browserOptions } from "../../scripts/build/browser.ts";
+import { root } from "../../scripts/root.ts";
 import { builtForBrowsers, findBrokenOptionalCalls, findTooNew, sourcesOf } from "./browser-apis.ts";
 
 /** Uses of APIs that one of the oldest browsers lacks, and why each does no harm. See docs/browsers.md. */

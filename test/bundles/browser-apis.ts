@@ -3,8 +3,8 @@ import { createRequire } from "node:module";
 import { join, relative, resolve } from "node:path";
 import type { CompatData, CompatStatement, Identifier } from "@mdn/browser-compat-data";
 import ts from "@typescript/typescript6";
-import { OLDEST_BROWSERS } from "../../scripts/build/browser.mjs";
-import { root } from "../../scripts/root.mjs";
+import { OLDEST_BROWSERS } from "../../scripts/build/browser.ts";
+import { root } from "../../scripts/root.ts";
 
 /*
  * Finds uses of web APIs and JavaScript built-ins that one of the oldest supported browsers lacks, by MDN's compatibility

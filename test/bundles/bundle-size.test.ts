@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 import { VISITS } from "#test/support/pages/visits.ts";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 
 /*
  * Gzipped bytes, as `npm run build` made them. CONTRIBUTING.md says who may use a budget's margin.

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { createContext, runInContext } from "node:vm";
 import type { CompatData, Identifier } from "@mdn/browser-compat-data";
 import { build } from "esbuild";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 
 /* The modules in an app whose bundler has lowered their syntax, with only the JavaScript built-ins of an old TV. */
 

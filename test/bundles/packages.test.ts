@@ -7,7 +7,7 @@ import { after, before, test } from "node:test";
 import { promisify } from "node:util";
 import ts from "@typescript/typescript6";
 import { fullTest } from "#test/support/full.ts";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 
 /*
  * Uses the two packages, as `npm run build` made them, like somebody who installed them from the registry: only what

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
-import { browserOptions } from "../../scripts/build/browser.mjs";
+import { browserOptions } from "../../scripts/build/browser.ts";
 
 const FOLDER = "packages/sdk/src";
 

@@ -7,7 +7,7 @@ import { VERSION } from "#sdk/base/version.ts";
 import { filesIn, plant } from "#test/support/cli/run-cli.ts";
 import { fullTest } from "#test/support/full.ts";
 import { release, typeIn } from "#test/support/project.ts";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 
 const [top, sdk, signaling, demo] = [".", "packages/sdk", "packages/signaling", "demo"].map((folder) =>
   JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8")),

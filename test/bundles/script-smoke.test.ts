@@ -11,7 +11,7 @@ import { type Chromium, launchChromium } from "#test/support/chromium.ts";
 import { fullTest } from "#test/support/full.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { modifiedNow } from "../support/static-files.ts";
 import { waitFor } from "../support/wait-for.ts";
 

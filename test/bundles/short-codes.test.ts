@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { build } from "esbuild";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 
 /** A word of the list, a message type, and the start of P-256's order. */
 const TRACES = [/acrobat/, /code-opened/, /ffffffff00000000ffffffffffffffffbce6/i];

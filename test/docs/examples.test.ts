@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { filesMatching, read } from "./pages.ts";
 
 /** What examples may use without declaring it. It is a string so that these globals stay out of the repository's program. */

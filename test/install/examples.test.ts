@@ -6,7 +6,7 @@ import { plant } from "#test/support/cli/run-cli.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { typeIn } from "#test/support/project.ts";
 import { click, createLink, shows } from "#test/support/share/element-page.ts";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { openHoldingProxy } from "./support/holding-proxy.ts";
 import { keepRunning, visit } from "./support/running.ts";
 import { watchTwice } from "./support/two-viewers.ts";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { release, typeIn } from "#test/support/project.ts";
-import { root } from "../../scripts/root.mjs";
-import { program } from "../../scripts/setup/programs.mjs";
+import { root } from "../../scripts/root.ts";
+import { program } from "../../scripts/setup/programs.ts";
 import { healthyImage } from "./support/healthy-image.ts";
 
 const PACKAGE = join(root, "packages/signaling");

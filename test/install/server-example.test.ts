@@ -17,8 +17,8 @@ import { nginxCommand } from "#test/support/signaling/nginx-proxy.ts";
 import { ProxyProcess, type ProxySetup } from "#test/support/signaling/proxy-process.ts";
 import { replaced } from "#test/support/signaling/replaced.ts";
 import { refusedUpgrade, TestClient } from "#test/support/signaling/test-client.ts";
-import { root } from "../../scripts/root.mjs";
-import { program } from "../../scripts/setup/programs.mjs";
+import { root } from "../../scripts/root.ts";
+import { program } from "../../scripts/setup/programs.ts";
 
 const EXAMPLE = "examples/server";
 const read = (path: string) => readFileSync(path, "utf8");

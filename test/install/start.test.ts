@@ -6,7 +6,7 @@ import { read } from "#test/docs/pages.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { waitForStats } from "#test/support/pages/visit.ts";
 import { projectWith, release, typeIn } from "#test/support/project.ts";
-import { program } from "../../scripts/setup/programs.mjs";
+import { program } from "../../scripts/setup/programs.ts";
 import { openHoldingProxy } from "./support/holding-proxy.ts";
 import { keepRunning } from "./support/running.ts";
 import { followServerGuide } from "./support/service.ts";

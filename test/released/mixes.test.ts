@@ -9,7 +9,7 @@ import { hlsPlayer, openCdnStage, watch } from "#test/e2e/players/support/cdn-st
 import { casesOf, fullTest } from "#test/support/full.ts";
 import { blankPage, openStage, type Viewer } from "#test/support/pages/stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { type Files, fixture } from "./fixture.ts";
 
 /* During an upgrade, a site has parts of 0.7.0 and parts of this release. */

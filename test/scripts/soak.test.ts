@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { typeIn } from "#test/support/project.ts";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { repositoryWith } from "./repository.ts";
 
 const real = (file: string) => ({ [file]: readFileSync(join(root, file), "utf8") });
@@ -20,7 +20,7 @@ test("a soak finds a seed that the tests lack, and prints the command that repea
   });
   const output = await typeIn(
     folder,
-    `"${process.execPath}" scripts/soak.mjs --minutes 0.001 || echo exit $?`,
+    `"${process.execPath}" scripts/soak.ts --minutes 0.001 || echo exit $?`,
   );
   assert.match(output, /^(\d+) runs, \1 failed\nexit 1$/m);
   assert.doesNotMatch(output, /unseeded/);

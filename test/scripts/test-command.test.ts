@@ -9,7 +9,7 @@ import { typeIn, USER_ENV } from "#test/support/project.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { repositoryWith } from "./repository.ts";
 
-const RUNNER = "scripts/test/test.mjs";
+const RUNNER = "scripts/test/test.ts";
 const SOURCE = "packages/sdk/src/answer.ts";
 
 /** A repository with one test, which imports `SOURCE` and `support`. */

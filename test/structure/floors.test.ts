@@ -55,6 +55,6 @@ test("what is pure is compiled without the DOM's and Node's types", () => {
     "src/engine",
     "src/overlay",
   ]);
-  const stage = readFileSync(`${root}/scripts/typecheck.mjs`, "utf8");
+  const stage = readFileSync(`${root}/scripts/typecheck.ts`, "utf8");
   assert.ok(stage.includes("packages/sdk/tsconfig.pure.json"));
 });

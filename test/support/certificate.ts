@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { program } from "../../scripts/setup/programs.mjs";
+import { program } from "../../scripts/setup/programs.ts";
 
 export interface CertificateFiles {
   readonly certPath: string;

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Browser, type BrowserContext, launch } from "puppeteer-core";
-import { CHROMIUM_ARGS, program } from "../../scripts/setup/programs.mjs";
+import { CHROMIUM_ARGS, program } from "../../scripts/setup/programs.ts";
 import { closeOrKill } from "./close-or-kill.ts";
 
 /** Keeps Chromium from slowing down pages in the background. */

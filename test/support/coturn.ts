@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { program } from "../../scripts/setup/programs.mjs";
+import { program } from "../../scripts/setup/programs.ts";
 import { freePort } from "./free-port.ts";
 import { OWN_HOST } from "./own-host.ts";
 

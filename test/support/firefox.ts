@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Browser, launch } from "puppeteer-core";
-import { program } from "../../scripts/setup/programs.mjs";
+import { program } from "../../scripts/setup/programs.ts";
 import { closeOrKill } from "./close-or-kill.ts";
 
 /**

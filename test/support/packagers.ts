@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
-import { root } from "../../scripts/root.mjs";
-import { program } from "../../scripts/setup/programs.mjs";
+import { root } from "../../scripts/root.ts";
+import { program } from "../../scripts/setup/programs.ts";
 import { waitFor } from "./wait-for.ts";
 
 const PLATFORM = process.platform === "darwin" ? "osx" : process.platform;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { VERSION } from "#sdk/base/version.ts";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { plant } from "./cli/run-cli.ts";
 import { madeOnce } from "./made-once.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { read } from "../docs/pages.ts";
 import { keepRunning, visit } from "../install/support/running.ts";
 import { freePort } from "./free-port.ts";

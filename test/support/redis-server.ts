@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "redis";
-import { program } from "../../scripts/setup/programs.mjs";
+import { program } from "../../scripts/setup/programs.ts";
 import { freePort } from "./free-port.ts";
 
 export interface RedisServerOptions {

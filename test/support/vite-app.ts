@@ -1,7 +1,7 @@
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { root } from "../../scripts/root.mjs";
+import { root } from "../../scripts/root.ts";
 import { plant } from "./cli/run-cli.ts";
 import { typeIn } from "./project.ts";
 

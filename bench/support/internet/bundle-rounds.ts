@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { brotliCompressSync, constants } from "node:zlib";
 import type { Page } from "puppeteer-core";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { watchCpu } from "../cpu-watch.ts";
 import { numberIn, PreparedPage } from "./prepared-page.ts";
 import type { InternetStage, Measurements } from "./stage.ts";

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Browser, launch, type Page } from "puppeteer-core";
-import { CHROMIUM_ARGS, program } from "../../../scripts/setup/programs.mjs";
+import { CHROMIUM_ARGS, program } from "../../../scripts/setup/programs.ts";
 import { IN_PARALLEL } from "../../../test/support/chromium.ts";
 import { closeOrKill } from "../../../test/support/close-or-kill.ts";
 import { watchedPage } from "../../../test/support/pages/watched-page.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CHROMIUM_ARGS, program } from "../../../scripts/setup/programs.mjs";
+import { CHROMIUM_ARGS, program } from "../../../scripts/setup/programs.ts";
 import { type Home, SERVER_ADDRESS } from "../internet/network.ts";
 import { SITE_PORT } from "./site.ts";
 

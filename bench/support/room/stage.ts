@@ -2,7 +2,7 @@ import type { BrowserContext, Page } from "puppeteer-core";
 import { newRoomLink } from "#sdk/room/link.ts";
 import { IN_PARALLEL, launchChromium } from "#test/support/chromium.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
-import { bundleForBrowser } from "../../../scripts/build/browser.mjs";
+import { bundleForBrowser } from "../../../scripts/build/browser.ts";
 import { type Library, MODULES, SERVERS } from "./libraries.ts";
 import type { RoomAddress } from "./page.ts";
 

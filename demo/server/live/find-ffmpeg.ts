@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { isExecutable } from "../../../scripts/setup/programs.mjs";
+import { isExecutable } from "../../../scripts/setup/programs.ts";
 
 /** An ffmpeg that runs. */
 export interface Ffmpeg {

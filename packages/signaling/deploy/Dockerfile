@@ -11,7 +11,7 @@ WORKDIR /src
 COPY . .
 # A clone has to build the package first, and has a lock file for the versions of its dependencies.
 RUN if [ -d packages ]; \
-  then node scripts/prepare.mjs && cp -R packages/signaling ../package && cp package-lock.json ../package; \
+  then node scripts/prepare.ts && cp -R packages/signaling ../package && cp package-lock.json ../package; \
   else cp -R . ../package; fi
 WORKDIR /package
 RUN npm install --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund

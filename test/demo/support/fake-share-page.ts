@@ -1,6 +1,6 @@
 import type { Dialog } from "puppeteer-core";
 import { VIEWER_ARGS } from "#demo/server/run-viewers.ts";
-import { bundleForBrowser } from "../../../scripts/build/browser.mjs";
+import { bundleForBrowser } from "../../../scripts/build/browser.ts";
 import { launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import type { FakeShare } from "../../support/share/fake-sharing.ts";
 import { DemoPage } from "./demo-stage.ts";

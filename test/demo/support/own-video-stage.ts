@@ -4,7 +4,7 @@ import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { type OwnVideo, openOwnVideo } from "#demo/server/video/own-video.ts";
 import { findSource } from "#demo/server/video/source.ts";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import type { TestOrigin } from "../../support/test-origin.ts";
 import { withhold } from "../../support/withhold.ts";
 import { makeViewersPatient } from "./clip.ts";

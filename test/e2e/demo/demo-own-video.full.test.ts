@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { RECIPE_PORTS } from "#demo/server/video/recipe.ts";
 import { quoted } from "#sdk/cli/printed-command.ts";
-import { root } from "../../../scripts/root.mjs";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { root } from "../../../scripts/root.ts";
+import { program } from "../../../scripts/setup/programs.ts";
 import type { DemoPage } from "../../demo/support/demo-stage.ts";
 import {
   AWKWARD_NAME,

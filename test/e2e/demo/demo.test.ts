@@ -11,7 +11,7 @@ import { runViewers } from "#demo/server/run-viewers.ts";
 import type { Site } from "#demo/server/site.ts";
 import { Terminal } from "#demo/server/terminal.ts";
 import { quoted } from "#sdk/cli/printed-command.ts";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { CHEAP_DRAWING } from "../../demo/support/cheap-drawing.ts";
 import { leaveClipToPeers, leaveOneRendition } from "../../demo/support/clip.ts";
 import { smallGallery, startSmallSite } from "../../demo/support/small-site.ts";
@@ -41,7 +41,7 @@ async function start(
     RIVULET_DEMO_GENERATED: await smallGallery(),
     ...variables,
   };
-  const child = spawn(process.execPath, ["scripts/start.mjs", ...args], { cwd: root, env });
+  const child = spawn(process.execPath, ["scripts/start.ts", ...args], { cwd: root, env });
   let output = "";
   let isTold = false;
   for (const stream of [child.stdout, child.stderr])

@@ -6,7 +6,7 @@ import { waitForStats } from "#test/support/pages/visit.ts";
 import { isProbe } from "#test/support/test-origin-log.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { withhold } from "#test/support/withhold.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { openCdnStage, watch, watchWithPeer } from "./support/cdn-stage.ts";
 import { BUILDS } from "./support/player-page.ts";
 

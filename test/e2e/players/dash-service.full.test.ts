@@ -7,7 +7,7 @@ import type { BrowserContext } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { type IsWithheld, withhold } from "#test/support/withhold.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { shareChromium } from "../../support/chromium.ts";
 import { broadcast, ON_DEMAND, packageVideo } from "../../support/packagers.ts";
 import { bundlePage } from "../../support/pages/bundle-page.ts";

@@ -3,7 +3,7 @@ import { createCipheriv } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { packageEncrypted } from "../../support/packagers.ts";
 import { assertShared, complaints, exampleOf, hlsPlayer, openCdnStage } from "./support/cdn-stage.ts";
 import { LONG_SECONDS, longFiles, longPlaylists } from "./support/long-video.ts";

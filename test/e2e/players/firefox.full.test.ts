@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../../scripts/root.mjs";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { root } from "../../../scripts/root.ts";
+import { program } from "../../../scripts/setup/programs.ts";
 import { launchFirefox } from "../../support/firefox.ts";
 import { assertShared, complaints, exampleOf, hlsPlayer, openCdnStage } from "./support/cdn-stage.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 import { startHlsChannel } from "./support/hls-live-channel.ts";
 import { assertSharedLive, pausedPlayer, playNewest, WINDOW_SEGMENTS } from "./support/live-viewers.ts";

@@ -7,7 +7,7 @@ import { openStage } from "#test/support/pages/stage.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { complaints, exampleOf, watchWithPeer } from "./support/cdn-stage.ts";
 import { endingBytes, longFiles, longPlaylists } from "./support/long-video.ts";
 

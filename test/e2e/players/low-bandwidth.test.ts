@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { LAZY_START_MS } from "#sdk/client/deadlines.ts";
 import { withhold } from "#test/support/withhold.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { fullTest } from "../../support/full.ts";
 import { bundlePage } from "../../support/pages/bundle-page.ts";
 import { openStage } from "../../support/pages/stage.ts";

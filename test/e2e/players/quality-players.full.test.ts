@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Browser } from "puppeteer-core";
 import { qualityChange } from "#sdk/client/quality/quality-stats.ts";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { launchFirefox } from "../../support/firefox.ts";
 import {
   assertBetween,

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { freePort } from "../../support/free-port.ts";
 import { CliProcess } from "../../support/signaling/cli-process.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";

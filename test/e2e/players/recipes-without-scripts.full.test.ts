@@ -10,7 +10,7 @@ import type { Viewer } from "#test/support/pages/stage.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
 import { buildWithVite, INDEX_HTML } from "#test/support/vite-app.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { openAppStage } from "./support/app-stage.ts";
 import { exampleOf, openCdnStage, PEERS_MODULE, watch } from "./support/cdn-stage.ts";
 

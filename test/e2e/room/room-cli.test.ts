@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { filesIn, plant, startCli, startNode } from "../../support/cli/run-cli.ts";
 import { freePort } from "../../support/free-port.ts";
 import { fullTest } from "../../support/full.ts";

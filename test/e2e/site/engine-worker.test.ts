@@ -9,7 +9,7 @@ import { besideEngine } from "#test/support/pages/beside-engine.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, listen, stats, waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { COUNTER, NO_WORK, workOf } from "./support/page-work.ts";
 
 const SIZE = 300_000;

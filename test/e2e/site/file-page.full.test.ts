@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { openStage } from "#test/support/pages/stage.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { linesOf } from "./support/way-in.ts";
 
 const DIST = join(root, "packages/sdk/dist");

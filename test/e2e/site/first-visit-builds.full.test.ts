@@ -8,8 +8,8 @@ import { build } from "esbuild";
 import { filesIn, plant } from "#test/support/cli/run-cli.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { root } from "../../../scripts/root.ts";
+import { program } from "../../../scripts/setup/programs.ts";
 import { HEAD, LARGE_BYTES, openPreparedSite, STALL_BYTES } from "./support/first-visit.ts";
 
 /** Visits a build beside a peer that has its large file. Returns the page's title, once the page has set one. */

@@ -13,7 +13,7 @@ import { projectWith, typeIn } from "#test/support/project.ts";
 import { PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { HELD, isValidation } from "./support/held-requests.ts";
 import { withoutTimeLimits } from "./support/time-limits.ts";
 

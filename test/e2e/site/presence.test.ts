@@ -13,7 +13,7 @@ import { assertRight, fetchAll, stats, waitForStats } from "#test/support/pages/
 import { VISITS } from "#test/support/pages/visits.ts";
 import type { TestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { openHlsStage } from "../players/support/hls-stage.ts";
 import { mediaFiles, mediaPlaylists } from "../players/support/player-page-media.ts";
 

@@ -11,7 +11,7 @@ import { openStage, type Stage, type Viewer } from "#test/support/pages/stage.ts
 import { assertRight, fetchAll } from "#test/support/pages/visit.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 
 /* How `rivulet.js` finds and checks the scripts that it loads: the page is on one port, the scripts are on another. */
 

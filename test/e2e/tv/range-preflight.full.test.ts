@@ -11,7 +11,7 @@ import { waitForStats } from "#test/support/pages/visit.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin, type TestOriginOptions } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { complaintsOf } from "../players/support/app-stage.ts";
 import { tsPlaylist, tsSegment } from "../players/support/hls-segments.ts";
 import { pausedPlayer } from "../players/support/live-viewers.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 import { exampleOf, openCdnStage } from "../players/support/cdn-stage.ts";
 import { pausedPlayer } from "../players/support/live-viewers.ts";
 import { openLiveStage } from "./support/live-stage.ts";

@@ -8,8 +8,8 @@ import { plant } from "#test/support/cli/run-cli.ts";
 import { launchChromium69 } from "#test/support/old-chromium/chromium-69.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../scripts/root.mjs";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { root } from "../../../scripts/root.ts";
+import { program } from "../../../scripts/setup/programs.ts";
 
 const DIST = join(root, "packages/sdk/dist");
 const SCRIPTS = ["", "-early", "-hls", "-videojs", "-share", "-room", "-call"].map(

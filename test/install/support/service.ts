@@ -11,7 +11,7 @@ import { identity } from "#test/support/signaling/identities.ts";
 import { reportOf } from "#test/support/signaling/reports.ts";
 import { TestClient } from "#test/support/signaling/test-client.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { keepRunning } from "./running.ts";
 
 const SITE = "https://www.example";

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { VERSION } from "#sdk/base/version.ts";
 import { filesIn, plant, runCli, runProgram } from "#test/support/cli/run-cli.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 
 const DIST = join(root, "packages/sdk/dist");
 const SCRIPTS = readdirSync(DIST)

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { keepRunning } from "#test/install/support/running.ts";
 import { plant } from "#test/support/cli/run-cli.ts";
-import { root } from "../../../scripts/root.mjs";
+import { root } from "../../../scripts/root.ts";
 
 test("credentials from a pipe override the environment's, and a hash store that is too small only warns", async (t) => {
   const line = `echo '{"https://cdn.example":{"Authorization":"Bearer x"}}' |

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { minute } from "@rivulet/sdk/protocol";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { AudienceStage } from "../../support/signaling/audience-stage.ts";
 import { complaints } from "../../support/signaling/prometheus.ts";
 import type { ReportFields } from "../../support/signaling/reports.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { plant } from "../../support/cli/run-cli.ts";
 
 const DASHBOARD = new URL("../../../packages/signaling/deploy/grafana-dashboard.json", import.meta.url);

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, before, test } from "node:test";
 import { readCommand } from "#signaling/config/command.ts";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { makeCertificate } from "../../support/certificate.ts";
 import { freePort } from "../../support/free-port.ts";
 import { ProxyProcess } from "../../support/signaling/proxy-process.ts";

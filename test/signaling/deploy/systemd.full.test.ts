@@ -8,7 +8,7 @@ import { after, before, test } from "node:test";
 import { connect } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { makeCertificate } from "#test/support/certificate.ts";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 
 const DEPLOY = new URL("../../../packages/signaling/deploy/", import.meta.url);
 const CLI = fileURLToPath(new URL("../dist/cli.js", DEPLOY));

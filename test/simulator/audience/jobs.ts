@@ -11,7 +11,7 @@ export function runWorld(name: WorldName, onShare: (share: number) => void = () 
   return measure(new Show(world), world.span, (now) => onShare(now / world.span.untilMs));
 }
 
-/** As `scripts/sim.mjs` gives the main thread. */
+/** As `scripts/sim.ts` gives the main thread. */
 export const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 8192, maxYoungGenerationSizeMb: 384 };
 
 /** Runs worlds on all cores, in their order. Each thread runs the simulator's own bundle, which calls `serveWorlds`. */

@@ -1,4 +1,4 @@
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { launchQtWebEngine, type OldChromium, type OldChromiumOptions } from "./launch.ts";
 
 /**

@@ -8,7 +8,7 @@ import { json } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { type Browser, connect } from "puppeteer-core";
 import { WebSocket } from "ws";
-import { CHROMIUM_ARGS } from "../../../scripts/setup/programs.mjs";
+import { CHROMIUM_ARGS } from "../../../scripts/setup/programs.ts";
 import { freePort } from "../free-port.ts";
 import { waitFor } from "../wait-for.ts";
 import { OnePageTransport } from "./one-page-transport.ts";

@@ -2,7 +2,7 @@ import { fileURLToPath } from "node:url";
 import type { BrowserContext, Page } from "puppeteer-core";
 import type { MemberId, MemberState, PublicRoom, Room, RoomOptions, RoomStatus } from "#sdk/room/api.ts";
 import { startSignalingServer } from "#signaling/index.ts";
-import { bundleForBrowser } from "../../../scripts/build/browser.mjs";
+import { bundleForBrowser } from "../../../scripts/build/browser.ts";
 import { type Chromium, shareChromium } from "../chromium.ts";
 import { startTestOrigin, type TestOrigin } from "../test-origin.ts";
 import { waitFor } from "../wait-for.ts";

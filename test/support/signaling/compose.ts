@@ -1,5 +1,5 @@
 import type { TestContext } from "node:test";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { projectWith, typeIn } from "../project.ts";
 import type { Build } from "./image.ts";
 

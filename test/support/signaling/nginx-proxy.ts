@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { makeCertificate } from "../certificate.ts";
 import { type ProxyCommand, ProxyProcess } from "./proxy-process.ts";
 import { replaced } from "./replaced.ts";

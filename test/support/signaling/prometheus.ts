@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { program } from "../../../scripts/setup/programs.mjs";
+import { program } from "../../../scripts/setup/programs.ts";
 import { samplesOf } from "./figures.ts";
 
 const RULES = fileURLToPath(new URL("../../../packages/signaling/deploy/alerts.yml", import.meta.url));

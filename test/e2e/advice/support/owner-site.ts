@@ -11,8 +11,8 @@ import { watchedPage } from "#test/support/pages/watched-page.ts";
 import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { root } from "../../../../scripts/root.mjs";
-import { program } from "../../../../scripts/setup/programs.mjs";
+import { root } from "../../../../scripts/root.ts";
+import { program } from "../../../../scripts/setup/programs.ts";
 
 const DIST = join(root, "packages/sdk/dist");
 

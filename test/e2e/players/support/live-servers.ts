@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { program } from "../../../../scripts/setup/programs.mjs";
+import { program } from "../../../../scripts/setup/programs.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { type ProxyCommand, ProxyProcess } from "../../../support/signaling/proxy-process.ts";
 import { waitFor } from "../../../support/wait-for.ts";

@@ -6,7 +6,7 @@ import { openStage, type Viewer } from "#test/support/pages/stage.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { withhold } from "#test/support/withhold.ts";
-import { root } from "../../../../scripts/root.mjs";
+import { root } from "../../../../scripts/root.ts";
 import { watch } from "./cdn-stage.ts";
 import { longFiles, longPlaylists } from "./long-video.ts";
 import { numberedSegments } from "./mapped-stage.ts";

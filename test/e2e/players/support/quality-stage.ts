@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Page } from "puppeteer-core";
 import type { QualityStats } from "#sdk/entries/index.ts";
-import { root } from "../../../../scripts/root.mjs";
+import { root } from "../../../../scripts/root.ts";
 import { holdResponses } from "../../../support/hold-responses.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 import { type CdnStage, openCdnStage } from "./cdn-stage.ts";

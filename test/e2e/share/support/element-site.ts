@@ -5,7 +5,7 @@ import { shareChromium } from "#test/support/chromium.ts";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
-import { root } from "../../../../scripts/root.mjs";
+import { root } from "../../../../scripts/root.ts";
 
 export const DIST = { "/sdk/": join(root, "packages/sdk/dist") };
 

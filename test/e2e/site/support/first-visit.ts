@@ -14,7 +14,7 @@ import { FAKE_DEVICE_PREFERENCES, type Firefox, launchFirefox } from "#test/supp
 import { watchedPage } from "#test/support/pages/watched-page.ts";
 import { startTestOrigin, type TestOriginOptions } from "#test/support/test-origin.ts";
 import { Pace } from "#test/support/test-origin-pace.ts";
-import { program } from "../../../../scripts/setup/programs.mjs";
+import { program } from "../../../../scripts/setup/programs.ts";
 import { HELD, isValidation } from "./held-requests.ts";
 import { serviceWorkerWithoutLimits, withoutTimeLimits } from "./time-limits.ts";
 

@@ -6,7 +6,7 @@ import { type Chromium, launchChromium } from "#test/support/chromium.ts";
 import { endSoon } from "#test/support/end-soon.ts";
 import { closeNodeConnections, labInThisProcess } from "#test/support/platform/node-lab.ts";
 import { makePair } from "#test/support/platform/transport-driver.ts";
-import { bundleForBrowser } from "../../../../scripts/build/browser.mjs";
+import { bundleForBrowser } from "../../../../scripts/build/browser.ts";
 
 let webRtc: NodeWebRtc;
 let chromium: Chromium;

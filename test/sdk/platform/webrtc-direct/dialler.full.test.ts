@@ -14,7 +14,7 @@ import type * as Lab from "#test/support/platform/direct-lab.ts";
 import { echoing, forwardedListener, fromOutside } from "#test/support/platform/direct-stage.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { bundleForBrowser } from "../../../../scripts/build/browser.mjs";
+import { bundleForBrowser } from "../../../../scripts/build/browser.ts";
 
 declare const directLab: typeof Lab;
 

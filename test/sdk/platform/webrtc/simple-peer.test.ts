@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { build } from "esbuild";
-import { browserOptions } from "../../../../scripts/build/browser.mjs";
-import { root } from "../../../../scripts/root.mjs";
+import { browserOptions } from "../../../../scripts/build/browser.ts";
+import { root } from "../../../../scripts/root.ts";
 
 test("simple-peer is bundled as published, and none of its dependencies is", async () => {
   const { outputFiles } = await build({

@@ -3,7 +3,7 @@ import { after, before, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { transportContract } from "#test/contracts/transport.ts";
 import { type Chromium, launchChromium } from "#test/support/chromium.ts";
-import { bundleForBrowser } from "../../../../scripts/build/browser.mjs";
+import { bundleForBrowser } from "../../../../scripts/build/browser.ts";
 import { makePair } from "../../../support/platform/transport-driver.ts";
 import type {} from "../../../support/platform/transport-lab.ts";
 

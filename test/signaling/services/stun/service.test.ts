@@ -8,7 +8,7 @@ import { natProbeUrls } from "#sdk/platform/tracker/ice-servers.ts";
 import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { readCommand } from "#signaling/config/command.ts";
 import type { SignalingOptions, SignalingServer } from "#signaling/index.ts";
-import { program } from "../../../../scripts/setup/programs.mjs";
+import { program } from "../../../../scripts/setup/programs.ts";
 import { samplesOf } from "../../../support/signaling/figures.ts";
 import { contentNo, identity } from "../../../support/signaling/identities.ts";
 import { httpUrl, keptLog, runningServer } from "../../../support/signaling/running-server.ts";

@@ -6,7 +6,7 @@ import { readCues, readSidx } from "#signaling/services/manifests/playlists/dash
 import { parseXml } from "#signaling/services/manifests/playlists/dash/xml.ts";
 import { fc } from "#test/support/fast-check.ts";
 import { fullTest } from "#test/support/full.ts";
-import { root } from "../../../../../../scripts/root.mjs";
+import { root } from "../../../../../../scripts/root.ts";
 import { stage } from "../../../../../support/signaling/manifest-stage.ts";
 import { mpd, NUMBERED, period, readerStage } from "../../../../../support/signaling/reader-stage.ts";
 

@@ -1,15 +1,16 @@
 // npm test [-- [--full] [--only STAGE] [--verbose] [--watch] [PATH…]]: all checks and tests. The last line is `N passed, N failed`.
 import { join } from "node:path";
-import { SetupError } from "../setup/download.mjs";
-import { ensureBuilt, ensureInstalled } from "../setup/ensure.mjs";
-import { endAll, runChild } from "./child.mjs";
-import { dearestFiles, timeColumns } from "./costs.mjs";
-import { canMeasureCpu, startCpuMeter } from "./cpu-meter.mjs";
-import { findTests } from "./files.mjs";
-import { prepareTests } from "./prepare.mjs";
-import { STAGES } from "./stages.mjs";
-import { makeTemporaryFolder, writingTo } from "./temporary.mjs";
-import { watchTests } from "./watch.mjs";
+import { parseArgs } from "node:util";
+import { SetupError } from "../setup/download.ts";
+import { ensureBuilt, ensureInstalled } from "../setup/ensure.ts";
+import { endAll, runChild } from "./child.ts";
+import { dearestFiles, timeColumns } from "./costs.ts";
+import { canMeasureCpu, startCpuMeter } from "./cpu-meter.ts";
+import { findTests } from "./files.ts";
+import { prepareTests } from "./prepare.ts";
+import { STAGES } from "./stages.ts";
+import { makeTemporaryFolder, writingTo } from "./temporary.ts";
+import { watchTests } from "./watch.ts";
 
 const USAGE = `Usage: npm test [-- [OPTION…] [PATH…]]
 
@@ -26,7 +27,7 @@ The packages are then built only if one of those tests uses the build.
 The exit code is 0 when all passed, 1 when something failed, 2 for invalid arguments, and 3 when some tests did not run
 because a program that they need is missing.`;
 
-const request = readArguments(process.argv.slice(2));
+const request = readArguments();
 if (request.watch) await watchTests(process.argv.slice(2).filter((argument) => argument !== "--watch"));
 
 const startedAt = performance.now();
@@ -145,25 +146,30 @@ function times(since, cpuSeconds) {
   return timeColumns((performance.now() - since) / 1000, cpuSeconds);
 }
 
-function readArguments(args) {
-  const found = { full: false, only: [], paths: [], verbose: false, watch: false };
-  const names = STAGES.map((stage) => stage.name);
-  for (let i = 0; i < args.length; i++) {
-    if (args[i] === "--verbose") found.verbose = true;
-    else if (args[i] === "--watch") found.watch = true;
-    else if (args[i] === "--full") found.full = true;
-    else if (args[i] === "--help") finish(USAGE, 0);
-    else if (args[i] === "--jobs") {
-      found.jobs = Number(args[++i]);
-      if (!Number.isInteger(found.jobs) || found.jobs < 1) finish("--jobs takes a positive integer.", 2);
-    } else if (args[i] === "--only") {
-      const name = args[++i];
-      if (!names.includes(name)) finish(`--only takes one of: ${names.join(", ")}.`, 2);
-      found.only.push(name);
-    } else if (args[i].startsWith("-")) finish(`There is no option ${args[i]}.\n\n${USAGE}`, 2);
-    else found.paths.push(args[i]);
+function readArguments() {
+  try {
+    const { values, positionals } = parseArgs({
+      allowPositionals: true,
+      options: {
+        full: { type: "boolean", default: false },
+        help: { type: "boolean" },
+        jobs: { type: "string" },
+        only: { type: "string", multiple: true, default: [] },
+        verbose: { type: "boolean", default: false },
+        watch: { type: "boolean" },
+      },
+    });
+    if (values.help) finish(USAGE, 0);
+    const jobs = values.jobs === undefined ? undefined : Number(values.jobs);
+    if (jobs !== undefined && !(Number.isInteger(jobs) && jobs > 0))
+      finish("--jobs takes a positive integer.", 2);
+    const names = STAGES.map(({ name }) => name);
+    if (values.only.some((name) => !names.includes(name)))
+      finish(`--only takes one of: ${names.join(", ")}.`, 2);
+    return { ...values, jobs, paths: positionals };
+  } catch (error) {
+    finish(`${(error as Error).message}\n\n${USAGE}`, 2);
   }
-  return found;
 }
 
 /** Ends the program; prints the totals first if any test could have run. */

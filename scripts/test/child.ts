@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { root } from "../root.mjs";
-import { startCpuMeter } from "./cpu-meter.mjs";
+import { root } from "../root.ts";
+import { startCpuMeter } from "./cpu-meter.ts";
 
 const MARK = "RIVULET_TEST_STAGE";
 /** A stage that takes longer than this hangs, minutes; --full has the longest. */

@@ -3,9 +3,9 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { root } from "./root.mjs";
-import { SetupError } from "./setup/download.mjs";
-import { ensureBuilt, ensureInstalled } from "./setup/ensure.mjs";
+import { root } from "./root.ts";
+import { SetupError } from "./setup/download.ts";
+import { ensureBuilt, ensureInstalled } from "./setup/ensure.ts";
 
 const USAGE =
   "Usage: npm run release [-- FOLDER]\n\nWrites both packages and SHA256SUMS to FOLDER, or to release/.";

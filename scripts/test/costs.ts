@@ -1,7 +1,7 @@
 // The time that each test file took: recorded by the test processes, and printed by the runner.
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { canMeasureCpu } from "./cpu-meter.mjs";
+import { canMeasureCpu } from "./cpu-meter.ts";
 
 const LIST = "costs.jsonl";
 const DEAREST = 20;

@@ -1,6 +1,6 @@
-// Runs the programs that fetch something, npm and apt-get. Plain JavaScript without packages: they may be what is missing.
+// Runs the programs that fetch something, npm and apt-get. Without packages: they may be what is missing.
 import { spawnSync } from "node:child_process";
-import { root } from "../root.mjs";
+import { root } from "../root.ts";
 
 /** Something is missing that a person has to put right; the message says how. */
 export class SetupError extends Error {}

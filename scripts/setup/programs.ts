@@ -1,9 +1,9 @@
-// Programs that npm does not bring: found where they are, installed where that is possible. Without packages, as download.mjs.
+// Programs that npm does not bring: found where they are, installed where that is possible. Without packages, as download.ts.
 import { spawnSync } from "node:child_process";
 import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { canInstall, installPackages, unpackedFolder, unpackPackages } from "./debian.mjs";
-import { download, SetupError } from "./download.mjs";
+import { canInstall, installPackages, unpackedFolder, unpackPackages } from "./debian.ts";
+import { download, SetupError } from "./download.ts";
 
 /**
  * `names` are looked for on PATH, unless the variable `env` says where the program is. `instead`: a slower program that does

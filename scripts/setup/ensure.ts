@@ -1,11 +1,10 @@
-// What has to be there before anything runs: packages and what is built from the sources. Without packages, as download.mjs.
+// What has to be there before anything runs: packages and what is built from the sources. Without packages, as download.ts.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../root.mjs";
-import { download, SetupError } from "./download.mjs";
+import { root } from "../root.ts";
+import { download, SetupError } from "./download.ts";
 
-const MIN_NODE = 26;
 const NPM_FLAGS = [
   // Ours builds, and P2P Media Loader's refuses every package manager but its own. Native parts come as packages.
   "--ignore-scripts",
@@ -19,8 +18,6 @@ const NPM_FLAGS = [
 
 /** Installs the packages of package-lock.json unless they are there already. */
 export function ensureInstalled() {
-  if (Number.parseInt(process.versions.node, 10) < MIN_NODE)
-    throw new SetupError(`Rivulet needs Node.js ${MIN_NODE} or later, and this is ${process.version}.`);
   if (isInstalled()) return;
   console.error("Installing packages (npm) …");
   // `npm ci` deletes node_modules first, which would break a running server.
@@ -76,7 +73,7 @@ export function ensureTestPackages(name) {
 export function ensureBuilt() {
   if (isBuilt()) return;
   console.error("Building …");
-  const { status } = spawnSync(process.execPath, ["scripts/build/build.mjs", "--quiet"], {
+  const { status } = spawnSync(process.execPath, ["scripts/build/build.ts", "--quiet"], {
     cwd: root,
     stdio: ["ignore", "inherit", "inherit"],
   });
@@ -103,7 +100,7 @@ function datesBelow(folder) {
   if (!existsSync(folder)) return [];
   return readdirSync(folder, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
-    .map((entry) => dateOf(join(entry.parentPath ?? entry.path, entry.name)));
+    .map((entry) => dateOf(join(entry.parentPath, entry.name)));
 }
 
 function dateOf(file) {

@@ -1,9 +1,9 @@
-// `npm start`: installs and builds what is missing, then runs the demo. Plain JavaScript, because packages may be missing.
+// `npm start`: installs and builds what is missing, then runs the demo. It imports no package, since they may be missing.
 import { spawn } from "node:child_process";
-import { root } from "./root.mjs";
-import { SetupError } from "./setup/download.mjs";
-import { ensureBuilt, ensureInstalled } from "./setup/ensure.mjs";
-import { ensureProgram } from "./setup/programs.mjs";
+import { root } from "./root.ts";
+import { SetupError } from "./setup/download.ts";
+import { ensureBuilt, ensureInstalled } from "./setup/ensure.ts";
+import { ensureProgram } from "./setup/programs.ts";
 
 try {
   process.exitCode = await start(process.argv.slice(2));

@@ -4,7 +4,7 @@ import { copyFile, readFile, rm } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
-import { root } from "../root.mjs";
+import { root } from "../root.ts";
 import {
   buildDemo,
   buildModules,
@@ -13,10 +13,10 @@ import {
   buildSignaling,
   TYPE_ENTRIES,
   writeBundledLicences,
-} from "./packages.mjs";
-import { buildScripts } from "./scripts.mjs";
-import { buildStatusPage } from "./status-page.mjs";
-import { buildTypes } from "./types.mjs";
+} from "./packages.ts";
+import { buildScripts } from "./scripts.ts";
+import { buildStatusPage } from "./status-page.ts";
+import { buildTypes } from "./types.ts";
 
 /** Builds the SDK's dist; returns what it built, or everything that went wrong. */
 async function buildSdkPackage(outDir) {

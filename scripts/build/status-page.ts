@@ -3,8 +3,8 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { build } from "esbuild";
-import { root } from "../root.mjs";
-import { browserOptions } from "./browser.mjs";
+import { root } from "../root.ts";
+import { browserOptions } from "./browser.ts";
 
 const SOURCE = "packages/signaling/src/services/status/page";
 

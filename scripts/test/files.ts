@@ -2,20 +2,15 @@
 //
 // Compiled tests start in a fraction of the time, and most of them need no process of their own. What a test needs is found
 // in its file and in what that imports: calls of `program(…)`, uses of the build, own-process.ts, and test/support's package lists.
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { join, relative, resolve } from "node:path";
+import { existsSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { root } from "../root.mjs";
-import { SetupError } from "../setup/download.mjs";
-import { usesBuild } from "./build-use.mjs";
+import { root } from "../root.ts";
+import { SetupError } from "../setup/download.ts";
+import { usesBuild } from "./build-use.ts";
+
+/** It is compiled with the tests, so that their processes need not load Node's type stripper. */
+const RUN_FILES = "scripts/test/run-files";
 
 /**
  * Test files below test/ whose path contains one of the patterns, or all of them; `/`-separated, from the root.
@@ -43,13 +38,13 @@ const toPath = (file) => file.replaceAll("\\", "/");
 
 /**
  * Compiles test files into a folder.
- * @returns {Promise<{file: string, needs: Set<string>, needsBuild: boolean, isAlone: boolean, isSeeded: boolean}[]>} `needs`: names of scripts/setup/programs.mjs, and of folders with others' packages.
+ * @returns {Promise<{file: string, needs: Set<string>, needsBuild: boolean, isAlone: boolean, isSeeded: boolean}[]>} `needs`: names of scripts/setup/programs.ts, and of folders with others' packages.
  */
 export async function compileTests(files, outdir) {
   const { build } = await import("esbuild");
   const compiled = build({
     absWorkingDir: root,
-    entryPoints: files,
+    entryPoints: [...files, `${RUN_FILES}.ts`],
     outdir,
     outbase: root,
     outExtension: { ".js": ".mjs" },
@@ -67,14 +62,12 @@ export async function compileTests(files, outdir) {
   const { metafile } = await compiled.catch(() => {
     throw new SetupError("The tests could not be compiled; the errors are above.");
   });
-  // It is not there when there was nothing to compile.
-  mkdirSync(outdir, { recursive: true });
   // Packages are found from here as they are from the sources.
   symlinkSync(join(root, "node_modules"), join(outdir, "node_modules"), "junction");
   return files.map((file) => ({ file, ...needsOf(file, metafile.inputs) }));
 }
 
-/** An esbuild plugin that bundles our own sources alone. Files still find their neighbours by `import.meta.url`. */
+/** An esbuild plugin that bundles our own sources alone. Files still find their neighbours by `import.meta`. */
 export const packagesOutside = { name: "packages-outside", setup: leaveInPlace };
 
 function leaveInPlace(build) {
@@ -83,8 +76,11 @@ function leaveInPlace(build) {
   );
   build.onLoad({ filter: /\.m?[jt]s$/ }, ({ path }) => {
     const text = readFileSync(path, "utf8");
-    if (!text.includes("import.meta.url")) return undefined;
-    const contents = text.replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path).href));
+    if (!text.includes("import.meta.")) return undefined;
+    const contents = text
+      .replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path).href))
+      .replaceAll("import.meta.dirname", JSON.stringify(dirname(path)))
+      .replaceAll("import.meta.filename", JSON.stringify(path));
     return { contents, loader: path.endsWith("ts") ? "ts" : "js" };
   });
 }
@@ -156,7 +152,7 @@ export function writeQueue(tests, outdir, processes) {
 /** The process runs all of `files`, and shares those that are `waiting` with other processes. */
 function writeRun(outdir, name, { files, waiting = [] }) {
   const run = join(outdir, `${name.replaceAll("/", "-")}.mjs`);
-  const library = JSON.stringify(new URL("run-files.mjs", import.meta.url));
+  const library = JSON.stringify(`./${RUN_FILES}.mjs`);
   const args = [outdir, files, waiting].map((value) => JSON.stringify(value)).join(", ");
   writeFileSync(run, `import { runFiles } from ${library};\nawait runFiles(${args});\n`);
   return run;

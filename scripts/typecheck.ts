@@ -1,6 +1,6 @@
 // The whole tree, then what is pure alone, without DOM or Node in sight.
 import { spawnSync } from "node:child_process";
-import { root } from "./root.mjs";
+import { root } from "./root.ts";
 
 const statuses = ["tsconfig.json", "packages/sdk/tsconfig.pure.json"].map((project) => {
   const args = ["node_modules/typescript/bin/tsc", "-p", project];

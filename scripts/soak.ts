@@ -3,13 +3,13 @@ import { randomInt } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { SetupError } from "./setup/download.mjs";
-import { ensureBuilt, ensureInstalled } from "./setup/ensure.mjs";
-import { endAll, runChild } from "./test/child.mjs";
-import { compileTests, findTests, writeQueue } from "./test/files.mjs";
-import { prepareTests } from "./test/prepare.mjs";
-import { isBrowserTest, nodeTest } from "./test/stages.mjs";
-import { makeTemporaryFolder, removeFolder, writingTo } from "./test/temporary.mjs";
+import { SetupError } from "./setup/download.ts";
+import { ensureBuilt, ensureInstalled } from "./setup/ensure.ts";
+import { endAll, runChild } from "./test/child.ts";
+import { compileTests, findTests, writeQueue } from "./test/files.ts";
+import { prepareTests } from "./test/prepare.ts";
+import { isBrowserTest, nodeTest } from "./test/stages.ts";
+import { makeTemporaryFolder, removeFolder, writingTo } from "./test/temporary.ts";
 
 const USAGE = `Usage: npm run soak -- --minutes N [--jobs N] [PATH…]
 

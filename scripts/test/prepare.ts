@@ -1,9 +1,9 @@
 // Makes test files ready to run: compiles them, and installs the programs and packages that they need.
-import { SetupError } from "../setup/download.mjs";
-import { ensureTestPackages, TEST_PACKAGES } from "../setup/ensure.mjs";
-import { ensureProgram } from "../setup/programs.mjs";
-import { compileTests } from "./files.mjs";
-import { isBrowserTest } from "./stages.mjs";
+import { SetupError } from "../setup/download.ts";
+import { ensureTestPackages, TEST_PACKAGES } from "../setup/ensure.ts";
+import { ensureProgram } from "../setup/programs.ts";
+import { compileTests } from "./files.ts";
+import { isBrowserTest } from "./stages.ts";
 
 /**
  * Returns the tests that can run, as `compileTests` describes them. It prints what could not be installed.

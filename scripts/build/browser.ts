@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { transform } from "@swc/core";
 import { build } from "esbuild";
-import { root } from "../root.mjs";
+import { root } from "../root.ts";
 
 /** The oldest versions that the scripts run in, by MDN's names. Tests hold their syntax and their APIs to these. */
 export const OLDEST_BROWSERS = { chrome: 85, firefox: 100, safari: 15.4, safari_ios: 15.4 };

@@ -7,7 +7,7 @@ import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { rollup } from "rollup";
 import { dts } from "rollup-plugin-dts";
-import { root } from "../root.mjs";
+import { root } from "../root.ts";
 
 /**
  * Writes NAME.d.ts for each entry. What several entries reach goes into chunks, so that a class stays one type.

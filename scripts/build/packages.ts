@@ -5,15 +5,9 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { build } from "esbuild";
-import { root } from "../root.mjs";
-import { browserOptions } from "./browser.mjs";
-import {
-  buildShareScript,
-  EXTENSIONS,
-  importBuiltScripts,
-  PLAYER_SCRIPTS,
-  ROOM_SCRIPTS,
-} from "./scripts.mjs";
+import { root } from "../root.ts";
+import { browserOptions } from "./browser.ts";
+import { buildShareScript, EXTENSIONS, importBuiltScripts, PLAYER_SCRIPTS, ROOM_SCRIPTS } from "./scripts.ts";
 
 const SDK = "packages/sdk/src";
 const SIGNALING = "packages/signaling/src";

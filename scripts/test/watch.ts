@@ -1,10 +1,10 @@
 // npm test -- --watch: runs the tests again after each change.
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, watch } from "node:fs";
+import { existsSync, watch } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { root } from "../root.mjs";
+import { root } from "../root.ts";
 
 /** None has anything that the build writes, which would start another run. */
 const FOLDERS = [
@@ -19,14 +19,14 @@ const FOLDERS = [
   "test",
 ];
 /** Installed packages, and editors' swap and backup files. */
-const IGNORED = /^node_modules$|^[.#]|~$/;
+const IGNORED = /(^|[\\/])(node_modules([\\/]|$)|[.#])|~$/;
 /** A save or a checkout causes several events. */
 const DEBOUNCE_MS = 100;
 
 /** Runs `npm test` with these arguments until a signal ends it. A change during a run starts another one after it. */
-export async function watchTests(args) {
-  let child;
-  let exited;
+export async function watchTests(args: string[]): Promise<never> {
+  let child: ChildProcess;
+  let exited: Promise<unknown>;
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"])
     process.on(signal, async () => {
       if (!child.killed) child.kill(signal);
@@ -36,7 +36,7 @@ export async function watchTests(args) {
   for (;;) {
     const changed = nextChange();
     // Detached, so that Ctrl-C reaches it only once: a second signal would end it before it has cleaned up.
-    child = spawn(process.execPath, [join(root, "scripts/test/test.mjs"), ...args], {
+    child = spawn(process.execPath, [join(root, "scripts/test/test.ts"), ...args], {
       detached: true,
       stdio: ["ignore", "inherit", "inherit"],
     });
@@ -48,26 +48,11 @@ export async function watchTests(args) {
   }
 }
 
-async function nextChange() {
-  let watchers;
-  await new Promise((onChange) => {
-    watchers = FOLDERS.flatMap((folder) => watchTree(join(root, folder), onChange));
-  });
+async function nextChange(): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers();
+  const watchers = FOLDERS.map((folder) => join(root, folder))
+    .filter(existsSync)
+    .map((folder) => watch(folder, { recursive: true, ignore: IGNORED }, resolve).on("error", resolve));
+  await promise;
   for (const watcher of watchers) watcher.close();
-}
-
-/** One watcher for each folder: the option `recursive` cannot leave out node_modules. */
-function watchTree(folder, onChange) {
-  try {
-    const below = readdirSync(folder, { withFileTypes: true }).filter(
-      (entry) => entry.isDirectory() && !IGNORED.test(entry.name),
-    );
-    return [
-      watch(folder, (_, name) => IGNORED.test(name ?? "") || onChange()).on("error", onChange),
-      ...below.flatMap(({ name }) => watchTree(join(folder, name), onChange)),
-    ];
-  } catch (error) {
-    if (error.code === "ENOENT") return [];
-    throw error;
-  }
 }

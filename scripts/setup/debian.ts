@@ -1,9 +1,9 @@
-// Gets programs from Debian's packages. Plain JavaScript without npm packages, like download.mjs.
+// Gets programs from Debian's packages. Without npm packages, like download.ts.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { root } from "../root.mjs";
-import { download, SetupError } from "./download.mjs";
+import { root } from "../root.ts";
+import { download, SetupError } from "./download.ts";
 
 const INSTALL_FLAGS = ["-y", "-qq", "--no-install-recommends", "-o", "DPkg::Lock::Timeout=60"];
 /** By Debian's naming. `libjs-…` and `…-tools` are for parts of a package that no test runs. */

@@ -2,10 +2,10 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "./root.mjs";
-import { SetupError } from "./setup/download.mjs";
-import { ensureBuilt, ensureInstalled, ensureTestPackages } from "./setup/ensure.mjs";
-import { ensureProgram } from "./setup/programs.mjs";
+import { root } from "./root.ts";
+import { SetupError } from "./setup/download.ts";
+import { ensureBuilt, ensureInstalled, ensureTestPackages } from "./setup/ensure.ts";
+import { ensureProgram } from "./setup/programs.ts";
 
 const folder = join(root, "bench");
 const names = existsSync(folder)

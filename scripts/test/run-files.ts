@@ -3,9 +3,9 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { after, describe } from "node:test";
 import { pathToFileURL } from "node:url";
-import { recordCost } from "./costs.mjs";
-import { startCpuMeter } from "./cpu-meter.mjs";
-import { END_OF_FILE } from "./reporter.mjs";
+import { recordCost } from "./costs.ts";
+import { startCpuMeter } from "./cpu-meter.ts";
+import { END_OF_FILE } from "./reporter.ts";
 
 /** A file that takes longer than this hangs. The longest ones need half of it on a single core. */
 const FILE_LIMIT_MS = 30 * 60_000;

@@ -1,8 +1,8 @@
-// What `npm test` consists of, in order. A stage is a way to run tests; what a test needs it says itself (files.mjs).
+// What `npm test` consists of, in order. A stage is a way to run tests; what a test needs it says itself (files.ts).
 import { availableParallelism } from "node:os";
 import { dirname, join } from "node:path";
-import { root } from "../root.mjs";
-import { writeQueue, writeRuns } from "./files.mjs";
+import { root } from "../root.ts";
+import { writeQueue, writeRuns } from "./files.ts";
 
 const minute = 60_000;
 /** For a process and all that it tests, on a busy machine. Each file has a shorter limit. */
@@ -21,13 +21,13 @@ const packageCommand = (path) => [process.execPath, join(root, "node_modules", p
  * `isFull`: it runs with `--full`, or when it or one of its tests is named.
  */
 export const STAGES = [
-  { name: "build", command: () => [process.execPath, "scripts/build/build.mjs", "--quiet"] },
+  { name: "build", command: () => [process.execPath, "scripts/build/build.ts", "--quiet"] },
   {
     name: "lint",
     isParallel: true,
     command: () => [...packageCommand("@biomejs/biome/bin/biome"), "check", "--colors=off", "."],
   },
-  { name: "typecheck", isParallel: true, command: () => [process.execPath, "scripts/typecheck.mjs"] },
+  { name: "typecheck", isParallel: true, command: () => [process.execPath, "scripts/typecheck.ts"] },
   {
     name: "unit",
     takes: (file) => !isBrowserTest(file) && !isPageTest(file) && !isInstallTest(file),
@@ -86,7 +86,7 @@ function isInstallTest(file) {
   return file.startsWith("test/install/");
 }
 
-/** The command that runs these scripts of files.mjs, this many at a time. */
+/** The command that runs these scripts of files.ts, this many at a time. */
 export function nodeTest(runs, processes) {
   return [
     process.execPath,
@@ -99,7 +99,7 @@ export function nodeTest(runs, processes) {
     "--test",
     `--test-concurrency=${processes}`,
     `--test-timeout=${LIMIT}`,
-    "--test-reporter=./scripts/test/reporter.mjs",
+    "--test-reporter=./scripts/test/reporter.ts",
     "--test-reporter-destination=stdout",
     ...runs,
   ];

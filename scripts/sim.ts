@@ -2,10 +2,10 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { root } from "./root.mjs";
-import { SetupError } from "./setup/download.mjs";
-import { ensureInstalled } from "./setup/ensure.mjs";
-import { packagesOutside } from "./test/files.mjs";
+import { root } from "./root.ts";
+import { SetupError } from "./setup/download.ts";
+import { ensureInstalled } from "./setup/ensure.ts";
+import { packagesOutside } from "./test/files.ts";
 
 /** A simulation of 15,000 engines needs some gigabytes; Node's own limit may be lower. */
 const HEAP_MEBIBYTES = 8192;

@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { root } from "../root.mjs";
-import { bundleSmall } from "./browser.mjs";
+import { root } from "../root.ts";
+import { bundleSmall } from "./browser.ts";
 
 const SDK = "packages/sdk/src";
 

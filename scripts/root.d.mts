@@ -1,2 +1,0 @@
-/** The repository's folder. */
-export const root: string;
