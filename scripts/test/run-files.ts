@@ -1,4 +1,5 @@
 // What a test process does: it runs compiled test files one after the other, and records the time that each takes.
+import "./short-failures.ts";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { after, describe } from "node:test";

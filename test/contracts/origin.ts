@@ -3,6 +3,7 @@ import { concatBytes } from "#sdk/base/bytes.ts";
 import { type ErrorCode, RivuletError } from "#sdk/base/errors.ts";
 import type { Origin } from "#sdk/platform/origin/port.ts";
 import { startTestOrigin, type TestOrigin } from "../support/test-origin.ts";
+import { same } from "./same-bytes.ts";
 
 /** Longer than one block of the test origin, so that a body arrives in several parts. */
 export const FILE = Uint8Array.from({ length: 200_000 }, (_, i) => (i * 31 + (i >> 8)) & 0xff);
@@ -61,10 +62,7 @@ export async function fetchAll(
 
 export function assertBytes(found: Fetched, start: number, end: number): void {
   assert.equal(found.error, undefined);
-  assert.ok(
-    Buffer.from(found.bytes).equals(FILE.subarray(start, end)),
-    `${found.bytes.byteLength} other bytes`,
-  );
+  same(found.bytes, FILE.subarray(start, end));
 }
 
 export function assertFailed(found: Fetched, code: ErrorCode): RivuletError {

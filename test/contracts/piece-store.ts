@@ -1,4 +1,7 @@
 import type { PieceStore } from "#sdk/engine/ports.ts";
+import { same } from "./same-bytes.ts";
+
+export { same };
 
 /** What every piece store must do. The suite runs under node:test and in browsers, so it has assertions of its own. */
 export function describePieceStore(
@@ -184,10 +187,6 @@ export function hashOf(n: number): string {
 /** Different bytes for each n. */
 export function piece(n: number, length: number): Uint8Array {
   return Uint8Array.from({ length }, (_, i) => (n * 31 + i * 7) & 0xff);
-}
-
-export function same(found: Uint8Array | undefined, expected: Uint8Array | undefined): void {
-  equal(found && Array.from(found).join(), expected && Array.from(expected).join());
 }
 
 /** Checks a set of hashes by the numbers of its pieces. */

@@ -1,6 +1,8 @@
-import { concatBytes, equalBytes } from "#sdk/base/bytes.ts";
+import { concatBytes } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { FileStream, type SharedFile } from "#sdk/share/format/file-stream.ts";
+
+export { same } from "./same-bytes.ts";
 
 /*
  * Used by the suites for sources and sinks of shares. They run under node:test and in browsers, so they have assertions
@@ -61,15 +63,6 @@ export function piecesOf(files: readonly Given[], pieceBytes: number): Uint8Arra
 
 export function equal<T>(found: T, expected: T): void {
   if (found !== expected) throw new Error(`expected ${expected}, found ${found}`);
-}
-
-export function same(found: Uint8Array | undefined, expected: Uint8Array | undefined): void {
-  const isSame = found && expected ? equalBytes(found, expected) : found === expected;
-  if (!isSame) throw new Error(`expected ${shown(expected)}, found ${shown(found)}`);
-}
-
-function shown(bytes: Uint8Array | undefined): string {
-  return bytes ? `${bytes.byteLength} bytes: ${bytes.subarray(0, 16)} …` : "nothing";
 }
 
 /** Returns the error of a promise that must fail with this code. */
