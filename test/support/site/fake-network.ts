@@ -9,6 +9,8 @@ export interface NetworkRequest {
   readonly cache: string | undefined;
   /** If-None-Match. */
   readonly etag: string | null;
+  /** The fields that decide on Cookie and Referer. */
+  readonly identity: Pick<RequestInit, "credentials" | "referrer" | "referrerPolicy">;
   readonly signal: AbortSignal | undefined;
   /** The body was read to its end, or cancelled. */
   cancelled: boolean;
@@ -51,6 +53,11 @@ export function fakeNetwork(t: TestContext, bytes: Uint8Array): FakeNetwork {
   t.mock.method(globalThis, "fetch", async (input: string | Request, init: RequestInit = {}) => {
     const asked = typeof input === "string" ? { url: input, headers: new Headers(init.headers) } : input;
     const { cache, signal, method = "GET" } = init;
+    const {
+      credentials = "same-origin",
+      referrer = "about:client",
+      referrerPolicy = "",
+    } = typeof input === "string" ? init : input;
     const range = asked.headers.get("range");
     const etag = asked.headers.get("if-none-match");
     const request = {
@@ -59,6 +66,7 @@ export function fakeNetwork(t: TestContext, bytes: Uint8Array): FakeNetwork {
       range,
       etag,
       cache,
+      identity: { credentials, referrer, referrerPolicy },
       signal: signal ?? undefined,
       cancelled: false,
     };

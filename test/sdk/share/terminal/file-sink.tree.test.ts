@@ -211,6 +211,20 @@ for (const [lack, statfs] of Object.entries(STATFS))
     assert.deepEqual(filesIn(folder), [`${path} (2)`, ...stream.files.map((file) => file.path)].sort());
   });
 
+test("a resumed download needs space only for what all of its files still lack", async (t) => {
+  const given = filesNamed(["a", "b", "c", "d"]);
+  const folder = plant(t);
+  await visit(folder, given, { end: 3 });
+  let freeBytes = 2999;
+  replace(t, "statfs", async () => ({ bsize: 1, blocks: 1e6, bavail: freeBytes }));
+  const sink = await FileSink.open(folder, ID);
+  await assert.rejects(sink.open(streamOf(given, PIECE_BYTES)), { code: "storage-full" });
+  await sink.close();
+  freeBytes = 3000;
+  assert.equal(await visit(folder, given), 3);
+  assertTree(folder, given);
+});
+
 test("characters that Windows forbids are replaced only on a volume that refuses them", async (t) => {
   const given = filesNamed(["12:30/what?.txt"]);
   const [unix, fat] = [plant(t), plant(t)];

@@ -4,6 +4,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { sleep } from "#sdk/platform/timers.ts";
 import { PlayerAdmission } from "#sdk/site/service-worker/player-admission.ts";
 import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
+import { CHROMIUM_87, playBrowser } from "../../../support/platform/played-browser.ts";
 import { listedOf, MANIFEST, openWorker, VIDEO } from "../../../support/site/worker-stage.ts";
 
 const film = { ...(await listedOf(new Uint8Array(1), "video/mp4")), sizeBytes: 8 * MIB };
@@ -47,3 +48,18 @@ for (const [availability, isAdmitted] of [
     lead("a", undefined, { availability });
     assert.deepEqual([await admits(), await admits(`${VIDEO}?signature=a`)], [true, isAdmitted]);
   });
+
+test("where Range needs a preflight, the player of another origin's file is left to the browser, even if it is marked", async (t) => {
+  const { lead, admission } = stage(t);
+  lead("a");
+  const admitted = () =>
+    Promise.all(
+      [VIDEO, "https://cdn.example/film.mp4"].map((url) =>
+        admission.admits({ ...film, url, isOptedIn: true }, "a"),
+      ),
+    );
+  playBrowser(t, { location: new URL(MANIFEST) });
+  assert.deepEqual(await admitted(), [true, true]);
+  playBrowser(t, CHROMIUM_87);
+  assert.deepEqual(await admitted(), [true, false]);
+});

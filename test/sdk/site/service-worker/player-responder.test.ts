@@ -13,6 +13,11 @@ import { listedOf, openWorker, VIDEO } from "../../../support/site/worker-stage.
 const PIECE = 256 * KIB;
 const FILM = bytesOf(12 * MIB);
 const NEVER = new Promise(() => undefined);
+const IDENTITY = {
+  credentials: "include",
+  referrer: "https://site.example/watch.html",
+  referrerPolicy: "unsafe-url",
+} as const;
 const refusal = (status: number) => async () => new Response(null, { status });
 
 /** A `<video>` on a page whose leader has peers. They have nothing until the test says so. */
@@ -36,7 +41,7 @@ async function openPlayer(t: TestContext, { film = FILM, url = VIDEO } = {}) {
     const range = `bytes=${from}-`;
     const { response } = await new PlayerResponder({
       ...{ listed, leaders, heads, pageId: "a", isPlayer: true },
-      request: new Request(url, { headers: { range } }),
+      request: new Request(url, { ...IDENTITY, headers: { range } }),
       range: planOf(range).range,
       keepAlive: { begin: () => () => undefined, passedThrough: () => undefined },
       loads: { meter: () => onRead },
@@ -161,6 +166,17 @@ test("after a seek to what peers have, the origin is asked for the first MiB alo
   page.availability = "all";
   await (await request(5 * MIB + 1000)).playTo();
   assert.deepEqual(fromOrigin().slice(1), [`bytes=${5 * MIB + 1000}-${6 * MIB + PIECE - 1}`]);
+});
+
+test("a continuation and a seek have the credentials and the referrer of the player's own request", async (t) => {
+  const { paused, request, page, network } = await openPlayer(t);
+  await (await paused()).playTo();
+  page.availability = "all";
+  await (await request(5 * MIB)).cancel();
+  assert.deepEqual(
+    network.requests.map(({ identity }) => identity),
+    [IDENTITY, IDENTITY, IDENTITY],
+  );
 });
 
 test("when the peers leave, one request gets the rest", async (t) => {

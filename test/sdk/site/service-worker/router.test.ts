@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { KeepAlive } from "#sdk/site/service-worker/keep-alive.ts";
 import { KnownManifests } from "#sdk/site/service-worker/listed-files.ts";
 import { PeerHistory } from "#sdk/site/service-worker/peer-history.ts";
@@ -9,7 +9,7 @@ import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
 import { fakeNetwork } from "../../../support/site/fake-network.ts";
 import { FakePages, listedOf, OTHER_BYTES, VIDEO, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
-test("a player whose hashes have shown another file gets the origin's bytes after a seek, and nothing confirms that file", async (t) => {
+async function openRouter(t: TestContext) {
   const listed = await listedOf(VIDEO_BYTES, "video/mp4");
   const network = fakeNetwork(t, OTHER_BYTES);
   const pages = new FakePages();
@@ -21,6 +21,11 @@ test("a player whose hashes have shown another file gets the origin's bytes afte
   t.mock.method(keepAlive, "begin", () => () => undefined);
   t.mock.method(keepAlive, "passedThrough", () => undefined);
   const router = new Router({ pages, heads, players, keepAlive, peerHistory: new PeerHistory() }, manifests);
+  return { listed, network, players, heads, router };
+}
+
+test("a player whose hashes have shown another file gets the origin's bytes after a seek, and nothing confirms that file", async (t) => {
+  const { listed, network, players, heads, router } = await openRouter(t);
   players.isHandled("a", { url: VIDEO, range: "bytes=0-" }, listed);
   heads.record(listed, new Headers(), { isListed: false, isCached: false });
 
@@ -31,4 +36,16 @@ test("a player whose hashes have shown another file gets the origin's bytes afte
   const response = await router.respond({ request, clientId: "a" } as never, { url: VIDEO, range });
   assert.deepEqual(new Uint8Array((await response?.arrayBuffer()) ?? []), OTHER_BYTES.slice(-10));
   assert.deepEqual([network.requests.map((one) => one.range), heads.get(listed)?.isListed], [[range], false]);
+});
+
+test("a request for several ranges, or for none of the file's bytes, is left to the origin", async (t) => {
+  const { listed, heads, router } = await openRouter(t);
+  heads.record(listed, new Headers(), { isListed: true, isCached: false });
+  const respond = (range: string) => {
+    const request = new Request(VIDEO, { headers: { range } });
+    return router.respond({ request, clientId: "a" } as never, { url: VIDEO, range });
+  };
+  assert.equal((await respond("bytes=0-9"))?.status, 206);
+  for (const range of ["bytes=0-9,20-29", `bytes=${VIDEO_BYTES.length}-`, "items=0-9"])
+    assert.equal(respond(range), undefined, range);
 });

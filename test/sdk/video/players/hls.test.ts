@@ -209,6 +209,21 @@ describe("hls.js", () => {
     assert.deepEqual(facts({ maxBufferLength: 25 }), [4000, 25_000]);
   });
 
+  test("the top bit rate is that of the best level that hls.js may choose, at the playback rate", () => {
+    const source = new FakeSource();
+    const player = new (freshHls())(rivuletHls(source));
+    const frag = { type: "main", level: 0, sn: 0, start: 6, duration: 4, byteRange: [] };
+    const levels = [1e6, 3e6, 8e6].map((averageBitrate) => ({ averageBitrate }));
+    Object.assign(player, { levels, media: mediaAt(0), maxBufferLength: 30, autoLevelEnabled: true });
+    const topWith = (state: object) => Object.assign(player, state).request(frag, source).topBitrate;
+    assert.deepEqual(
+      [2, 1].map((maxAutoLevel) => topWith({ maxAutoLevel })),
+      [8e6, 3e6],
+    );
+    assert.equal(topWith({ autoLevelEnabled: false }), 1e6);
+    assert.equal(topWith({ media: { ...mediaAt(0), playbackRate: 2 } }), 2e6);
+  });
+
   test("a live target is the buffer at the playlist's last change", () => {
     const source = new FakeSource();
     const player = new (freshHls())(rivuletHls(source));

@@ -6,7 +6,13 @@ import type shaka from "shaka-player";
 import { rivuletShaka } from "#sdk/video/players/shaka.ts";
 import type { ShakaPlugin, ShakaRequestFilter } from "#sdk/video/players/shaka-api.ts";
 import { forgetSaid } from "#test/support/forget-said.ts";
-import { FakeSource, mediaAt, settled, watchTimers } from "../../../support/players/segment-fakes.ts";
+import {
+  FakeSource,
+  mediaAt,
+  settled,
+  watchTimers,
+  withGlobals,
+} from "../../../support/players/segment-fakes.ts";
 import {
   APPLICATION,
   CODES,
@@ -261,17 +267,19 @@ test("a segment is due when playback reaches its start, as far as its own kind i
   assert.equal(due(segmentAt(16)), 0, "no element");
 });
 
+const referenceAt = (start: number) => ({
+  getStartTime: () => start,
+  getEndTime: () => start + 2,
+  isPartial: () => false,
+  getUris: () => [URI],
+  getStartByte: () => 0,
+  getEndByte: () => null,
+});
+
 /** The buffer facts of the segment from 12 to 14 s, at a position of 10 s. The index has three more of that length. */
 function bufferFacts(bufferingGoal: number, isLive: boolean) {
   const { player, source } = attached();
-  const references = [12, 14, 16, 18].map((start) => ({
-    getStartTime: () => start,
-    getEndTime: () => start + 2,
-    isPartial: () => false,
-    getUris: () => [URI],
-    getStartByte: () => 0,
-    getEndByte: () => null,
-  }));
+  const references = [12, 14, 16, 18].map(referenceAt);
   const segmentIndex = {
     find: (time: number) => Math.floor((time - 12) / 2),
     get: (at: number) => references[at] ?? null,
@@ -293,6 +301,31 @@ function bufferFacts(bufferingGoal: number, isLive: boolean) {
 
 test("a segment has its duration and the player's buffer target", () => {
   assert.deepEqual(bufferFacts(20, false), { durationMs: 2000, targetMs: 20_000, windowMs: undefined });
+});
+
+test("the top bit rate is the best that Shaka may choose, by its restrictions and the element's size", (t) => {
+  withGlobals(t, { devicePixelRatio: 2 });
+  const { player, source } = attached();
+  const variants = [360, 720, 1080].map((height) => ({
+    height,
+    bandwidth: 4000 * height,
+    active: height === 360,
+  }));
+  Object.assign(player, { media: { ...mediaAt(0), clientHeight: 300 }, getVariantTracks: () => variants });
+  const segment = referenceAt(0);
+  const topWith = (abr: object) => {
+    const configuration = { streaming: { bufferingGoal: 10 }, abr: { enabled: true, ...abr } };
+    Object.assign(player, { getConfiguration: () => configuration });
+    player.request([URI], { context: { segment } });
+    return source.last.init.playback?.topBitrate;
+  };
+  const limits = [{}, { maxBandwidth: 2_880_000 }, { maxBandwidth: 2_879_999 }, { maxHeight: 720 }];
+  assert.deepEqual(
+    limits.map((restrictions) => topWith({ restrictions })),
+    [4_320_000, 2_880_000, 1_440_000, 2_880_000],
+  );
+  assert.equal(topWith({ restrictToElementSize: true }), 2_880_000);
+  assert.equal(topWith({ enabled: false }), 1_440_000);
 });
 
 test("a live target ends half a segment after the start of the newest, or at the player's goal", () => {

@@ -72,7 +72,8 @@ function playerOf(t: TestContext, segment: Partial<VhsSegment> = {}, hook = (opt
       return xhr;
     },
   };
-  const player = { on: () => {}, off: () => {}, tech: () => ({ vhs, el: () => mediaAt(0) }) };
+  const el = () => ({ ...mediaAt(0), clientHeight: 300 });
+  const player = { on: () => {}, off: () => {}, tech: () => ({ vhs, el }) };
   const source = new FakeSource();
   const detach = rivuletVideojs(player, source);
   const request = (more: Partial<Options> = {}) =>
@@ -116,6 +117,25 @@ test("a segment has its duration and the player's buffer target", (t) => {
   request({});
   const { durationMs, targetMs, windowMs } = source.last.init.playback ?? assert.fail();
   assert.deepEqual([durationMs, targetMs, windowMs], [4000, 30_000, undefined]);
+});
+
+test("the top bit rate is the best that Video.js may choose, by the enabled renditions and the element's size", (t) => {
+  const { player, source, request } = playerOf(t, { playlist: { endList: true } });
+  withGlobals(t, { devicePixelRatio: 2 });
+  const ladder = [360, 720, 1080, 2160].map((height) => ({
+    height,
+    bandwidth: 4000 * height,
+    enabled: () => height < 2160,
+  }));
+  const topWith = (settings: object) => {
+    Object.assign(player.tech().vhs, { representations: () => ladder }, settings);
+    request({});
+    return source.last.init.playback?.topBitrate;
+  };
+  assert.deepEqual(
+    [{}, { limitRenditionByPlayerDimensions: true }, { useDevicePixelRatio: true }].map(topWith),
+    [4_320_000, 1_440_000, 2_880_000],
+  );
 });
 
 test("a live target is the buffer at the playlist's last change", (t) => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { setImmediate as nextTask } from "node:timers/promises";
 import { minute } from "#sdk/base/time.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
 import { canonicalNames } from "#sdk/client/segments/canonical-names.ts";
@@ -12,6 +13,7 @@ import type { ManifestServiceInfo } from "#sdk/protocol/signaling/index.ts";
 import { type Offer, WatchedTitles } from "#sdk/video/watched/watched-titles.ts";
 import { memorySegmentIndex } from "#test/support/client/memory-segment-index.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";
+import { playBrowser } from "#test/support/platform/played-browser.ts";
 
 const [SITE, CDN] = ["https://site.example", "https://cdn.example"];
 const SERVICE = { origins: [SITE, CDN], ignoreQuery: [], ignorePath: ["/s-[^/]+"] };
@@ -133,6 +135,30 @@ test("a title's name is deleted after 30 days, also by a page that may not uploa
   assert.equal(storage.read("watched"), undefined);
   page.titles.review();
   assert.deepEqual(await page.offered(), []);
+});
+
+test("each page deletes the segments that were loaded more than 30 days ago", async (t) => {
+  const { open } = openBrowser(t);
+  // An IndexedDB that gets as far as the query. test/browser/old-segments.test.ts has the rest.
+  const upperBound = t.mock.fn((_: number) => assert.fail());
+  const records = { index: () => ({ getAll() {} }) };
+  const result = { transaction: () => ({ objectStore: () => records }), close() {} };
+  const openDatabase = () => {
+    const request = { result, onsuccess() {} };
+    queueMicrotask(() => request.onsuccess());
+    return request;
+  };
+  playBrowser(t, { indexedDB: { open: openDatabase }, IDBKeyRange: { upperBound } });
+  let day = 0;
+  t.mock.method(Date, "now", () => day * DAY_MS);
+  for (day of [100, 107]) {
+    open({ maySeed: day === 100 });
+    await nextTask();
+  }
+  assert.deepEqual(
+    upperBound.mock.calls.map(({ arguments: [time] }) => time / DAY_MS),
+    [70, 77],
+  );
 });
 
 test("a title that nobody has started lasts ten minutes, displaces no watched one, and renews none", async (t) => {

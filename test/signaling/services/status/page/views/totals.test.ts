@@ -17,5 +17,6 @@ test("viewers who cannot use peers are counted, and only those whom the owner ca
   stage.page({ group: "off", cause: "not-running" }).report();
   assert.match(textOf(totalsView(stage.status())), /Cannot use peers21 without WebRTC/);
   assert.match(textOf(causesView(stage.status())), /cannot run in the page.*1 of 3\sviewers/);
-  assert.equal(stage.sample(`rivulet_audience_origin_only_viewers{site="${SITE}",group="off"}`), 2);
+  const scrape = () => stage.sample(`rivulet_audience_origin_only_viewers{site="${SITE}",group="off"}`);
+  assert.deepEqual([scrape(), scrape()], [2, 2]);
 });
