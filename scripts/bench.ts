@@ -15,10 +15,10 @@ const names = existsSync(folder)
       .sort()
   : [];
 
-const [name, ...args] = process.argv.slice(2);
+const [name = "", ...args] = process.argv.slice(2);
 if (names.includes(name)) process.exitCode = args.includes("--help") ? help() : bench();
 else {
-  if (name !== undefined) console.error(`There is no benchmark bench/${name}.ts.`);
+  if (name !== "") console.error(`There is no benchmark bench/${name}.ts.`);
   console.log(`npm run bench -- NAME, where NAME is one of:\n${names.map(describe).join("\n")}`);
   process.exitCode = 2;
 }
@@ -33,15 +33,17 @@ function bench() {
     if (["abr", "large-file", "poison"].includes(name)) ensureProgram("ffmpeg");
     if (["native-hls", "players"].includes(name)) ensureProgram("chromium-headless-shell");
     if (name === "live-servers")
-      for (const needed of ["chromium-headless-shell", "ffmpeg", "mediamtx", "nginx-rtmp"])
+      for (const needed of ["chromium-headless-shell", "ffmpeg", "mediamtx", "nginx-rtmp"] as const)
         ensureProgram(needed);
     // Elsewhere the bench says that it cannot run, which matters more than a missing program.
-    if (["internet", "sites"].includes(name) && process.platform === "linux" && process.getuid() === 0)
-      for (const needed of ["chromium-headless-shell", "ffmpeg", "nginx", "openssl"]) ensureProgram(needed);
+    if (["internet", "sites"].includes(name) && process.platform === "linux" && process.getuid?.() === 0)
+      for (const needed of ["chromium-headless-shell", "ffmpeg", "nginx", "openssl"] as const)
+        ensureProgram(needed);
     if (name === "internet" && args.includes("weak")) ensureProgram("chromium-87");
     if (name === "internet" && mayRunP2pMediaLoader()) ensureTestPackages("third-party");
-    if (name === "nat" && process.platform === "linux" && process.getuid() === 0)
-      for (const needed of ["chromium-headless-shell", "firefox", "turnserver"]) ensureProgram(needed);
+    if (name === "nat" && process.platform === "linux" && process.getuid?.() === 0)
+      for (const needed of ["chromium-headless-shell", "firefox", "turnserver"] as const)
+        ensureProgram(needed);
   } catch (error) {
     if (!(error instanceof SetupError)) throw error;
     console.error(error.message);
@@ -73,7 +75,7 @@ function mayRunP2pMediaLoader() {
   return args.some((argument) => /p2pml|evening|full-origin|traces|visitor/.test(argument));
 }
 
-function describe(file) {
+function describe(file: string) {
   const comment = /^(?:\s*\/\*\*?\s*\*?|\s*\/\/)\s*(\S.*?)(?:\s*\*\/)?$/m.exec(
     readFileSync(join(folder, `${file}.ts`), "utf8"),
   );

@@ -7,6 +7,13 @@ import { root } from "./root.ts";
 import { SetupError } from "./setup/download.ts";
 import { ensureBuilt, ensureInstalled } from "./setup/ensure.ts";
 
+interface Tarball {
+  readonly filename: string;
+  readonly version: string;
+  readonly size: number;
+  readonly entryCount: number;
+}
+
 const USAGE =
   "Usage: npm run release [-- FOLDER]\n\nWrites both packages and SHA256SUMS to FOLDER, or to release/.";
 
@@ -21,24 +28,25 @@ try {
   ensureBuilt();
   release(resolve(root, given ?? "release"));
 } catch (error) {
-  if (!(error instanceof SetupError || "syscall" in error)) throw error;
+  if (!(error instanceof SetupError || (error instanceof Error && "syscall" in error))) throw error;
   console.error(error.message);
   process.exitCode = 1;
 }
 
-/** @param {string} folder */
-function release(folder) {
+function release(folder: string) {
   mkdirSync(folder, { recursive: true });
   const packages = ["--workspace=packages/sdk", "--workspace=packages/signaling"];
   const args = ["pack", ...packages, "--json", "--ignore-scripts", "--pack-destination", folder];
   // A list up to npm 11; from npm 12 on an object by the packages' names.
-  const tarballs = Object.values(JSON.parse(execFileSync("npm", args, { cwd: root, encoding: "utf8" })));
+  const tarballs = Object.values<Tarball>(
+    JSON.parse(execFileSync("npm", args, { cwd: root, encoding: "utf8" })),
+  );
   const sums = tarballs.map(
     ({ filename }) => `${sha256Of(join(folder, filename)).toString("hex")}  ${filename}\n`,
   );
   writeFileSync(join(folder, "SHA256SUMS"), sums.join(""));
 
-  console.log(`Rivulet ${tarballs[0].version} is in ${folder}:\n`);
+  console.log(`Rivulet ${tarballs[0]?.version} is in ${folder}:\n`);
   for (const { filename, size, entryCount } of tarballs)
     console.log(`  ${filename.padEnd(30)}${Math.round(size / 1000)} kB, ${entryCount} files`);
   console.log(`  ${"SHA256SUMS".padEnd(30)}check with: sha256sum -c SHA256SUMS\n\nFor script tags:\n`);
@@ -55,7 +63,6 @@ function release(folder) {
   }
 }
 
-/** @type {(file: string) => Buffer} */
-function sha256Of(file) {
+function sha256Of(file: string) {
   return createHash("sha256").update(readFileSync(file)).digest();
 }

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { textOf } from "./build/output.ts";
 import { root } from "./root.ts";
 import { SetupError } from "./setup/download.ts";
 import { ensureInstalled } from "./setup/ensure.ts";
@@ -60,7 +61,7 @@ async function bundle() {
   });
   // Another simulation may be reading it.
   mkdirSync(dirname(outfile), { recursive: true });
-  writeFileSync(`${outfile}.${process.pid}`, outputFiles[0].contents);
+  writeFileSync(`${outfile}.${process.pid}`, textOf(outputFiles));
   renameSync(`${outfile}.${process.pid}`, outfile);
   return outfile;
 }

@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { SetupError } from "./setup/download.ts";
 import { ensureBuilt, ensureInstalled } from "./setup/ensure.ts";
 import { endAll, runChild } from "./test/child.ts";
-import { compileTests, findTests, writeQueue } from "./test/files.ts";
+import { compileTests, findTests, type Test, writeQueue } from "./test/files.ts";
 import { prepareTests } from "./test/prepare.ts";
 import { isBrowserTest, nodeTest } from "./test/stages.ts";
 import { makeTemporaryFolder, removeFolder, writingTo } from "./test/temporary.ts";
@@ -25,10 +25,16 @@ because a program that they need is missing.`;
 /** A test counts up from its seed, and generators take 31 bits. */
 const SEED_LIMIT = 2 ** 30;
 
+interface Search {
+  readonly test: Test;
+  runs: number;
+  spentMs: number;
+}
+
 const request = readArguments();
 const folder = makeTemporaryFolder();
 const compiled = join(folder, "compiled");
-const totals = { runs: 0, repeats: [] };
+const totals = { runs: 0, repeats: [] as string[] };
 let isInterrupted = false;
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
@@ -71,12 +77,8 @@ async function seededFiles() {
   return files;
 }
 
-/**
- * Runs the file that has had the least time, again and again.
- * @param {number} endsAt
- * @param {Set<{test: {file: string}, runs: number, spentMs: number}>} idle the files that no job is running
- */
-async function searchUntil(endsAt, idle) {
+/** Runs the file that has had the least time, again and again. `idle`: the files that no job is running. */
+async function searchUntil(endsAt: number, idle: Set<Search>) {
   while (idle.size > 0 && !isInterrupted) {
     const search = [...idle].reduce((least, other) => (other.spentMs < least.spentMs ? other : least));
     if (search.runs > 0 && performance.now() >= endsAt) return;
@@ -89,11 +91,7 @@ async function searchUntil(endsAt, idle) {
   }
 }
 
-/**
- * @param {{file: string}} test
- * @param {number} seed
- */
-async function trySeed(test, seed) {
+async function trySeed(test: Test, seed: number) {
   const temporary = join(folder, String(seed));
   const [command, ...args] = nodeTest(writeQueue([{ ...test, isAlone: true }], compiled, 1), 1);
   const env = { ...writingTo(temporary), RIVULET_TEST_FULL: "1", RIVULET_SEED: String(seed) };
@@ -123,13 +121,12 @@ function readArguments() {
     if (!Number.isInteger(jobs) || jobs < 1) throw new Error("--jobs takes a positive integer.");
     return { minutes, jobs, paths: positionals };
   } catch (error) {
-    console.error(`${error.message}\n\n${USAGE}`);
+    console.error(`${(error as Error).message}\n\n${USAGE}`);
     process.exit(2);
   }
 }
 
-/** @param {number} code */
-function finish(code) {
+function finish(code: number): never {
   if (totals.repeats.length > 0) console.log(`\nTo repeat the failures:\n${totals.repeats.join("\n")}`);
   console.log(`\n${totals.runs} runs, ${totals.repeats.length} failed`);
   process.exit(code);

@@ -9,12 +9,12 @@ try {
   process.exitCode = await start(process.argv.slice(2));
 } catch (error) {
   // `code` is RivuletError's: a mistake on the command line, for which the message is all there is to say.
-  if (!(error instanceof SetupError) && error?.code !== "bad-option") throw error;
-  console.error(error.message);
+  if (!(error instanceof SetupError) && (error as { code?: string }).code !== "bad-option") throw error;
+  console.error((error as Error).message);
   process.exitCode = error instanceof SetupError ? 1 : 2;
 }
 
-async function start(args) {
+async function start(args: string[]) {
   ensureInstalled();
   const { readOptions, USAGE } = await import("../demo/server/options.ts");
   const options = readOptions(args);
@@ -25,7 +25,7 @@ async function start(args) {
   // npm runs this in the clone's root, and leaves the user's folder in INIT_CWD.
   process.env.INIT_CWD ??= process.cwd();
   const { findSource } = await import("../demo/server/video/source.ts");
-  const video = options.video && (await findSource(options.video, process.env.INIT_CWD));
+  const video = options.video ? await findSource(options.video, process.env.INIT_CWD) : undefined;
   ensureBuilt();
   if (options.viewers > 0) ensureProgram("chromium");
   // The server says what a video file lacks without it.
@@ -36,7 +36,7 @@ async function start(args) {
 }
 
 /** ffmpeg packages a video file, and draws the clock into the live channel. */
-function offerFfmpeg(onMissing) {
+function offerFfmpeg(onMissing: (why: string) => void) {
   try {
     ensureProgram("ffmpeg");
   } catch (error) {
@@ -46,7 +46,7 @@ function offerFfmpeg(onMissing) {
 }
 
 /** Resolves with the server's exit code. */
-function runServer(args) {
+function runServer(args: string[]): Promise<number> {
   const command = ["--conditions=rivulet-source", "demo/server/main.ts", ...args];
   const child = spawn(process.execPath, command, { cwd: root, stdio: "inherit" });
   // A terminal sends Ctrl-C to both processes: this one waits for the other to close what it opened.

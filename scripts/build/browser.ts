@@ -1,8 +1,9 @@
 // Bundles Rivulet for browsers.
 import { join } from "node:path";
 import { transform } from "@swc/core";
-import { build } from "esbuild";
+import { type BuildOptions, build, type Plugin } from "esbuild";
 import { root } from "../root.ts";
+import { textOf } from "./output.ts";
 
 /** The oldest versions that the scripts run in, by MDN's names. Tests hold their syntax and their APIs to these. */
 export const OLDEST_BROWSERS = { chrome: 85, firefox: 100, safari: 15.4, safari_ios: 15.4 };
@@ -11,7 +12,7 @@ export const OLDEST_BROWSERS = { chrome: 85, firefox: 100, safari: 15.4, safari_
  * Resolves each dependency of simple-peer to the stand-in of the same name, instead of to Node polyfills. A dependency
  * without a stand-in fails the build.
  */
-const simplePeerStandIns = {
+const simplePeerStandIns: Plugin = {
   name: "simple-peer-stand-ins",
   setup: (bundler) =>
     bundler.onResolve({ filter: /^[\w-]+$/ }, ({ path, importer }) =>
@@ -39,7 +40,7 @@ export function browserOptions() {
     plugins: [simplePeerStandIns],
     legalComments: "none",
     logLevel: "silent",
-  };
+  } satisfies BuildOptions;
 }
 
 /**
@@ -51,14 +52,30 @@ const COMPILE_HINT = "//# allFunctionsCalledOnLoad\n";
 /** simple-peer logs with these, into a stand-in that does nothing. The minifier drops them with their messages. */
 const DEBUG_CALLS = ["this._debug"];
 
+export interface Script {
+  readonly name: string;
+  readonly entry: string;
+  readonly format: "iife" | "esm";
+  /** Constants of the source, as JavaScript. */
+  readonly define?: Record<string, string>;
+  /** Files that export the names in `define`. */
+  readonly inject?: string[];
+  /** See `COMPILE_HINT`. */
+  readonly isEager?: boolean;
+}
+
 /**
  * Bundles one of the scripts that many pages load, as small as the tools make it: swc inlines what is used once, which
  * esbuild does not. That takes 5 % off the engine's script, compressed.
- * @param {{ name: string, entry: string, format: "iife" | "esm", define?: Record<string, string>, inject?: string[], isEager?: boolean }} options
- * `define`: constants of the source, as JavaScript. `inject`: files that export the names in them. `isEager`: see `COMPILE_HINT`.
- * @returns {Promise<{ code: string, map: string }>}
  */
-export async function bundleSmall({ name, entry, format, define = {}, inject = [], isEager = false }) {
+export async function bundleSmall({
+  name,
+  entry,
+  format,
+  define = {},
+  inject = [],
+  isEager = false,
+}: Script) {
   const browser = browserOptions();
   const { outputFiles } = await build({
     ...browser,
@@ -73,13 +90,12 @@ export async function bundleSmall({ name, entry, format, define = {}, inject = [
     sourcemap: "external",
     write: false,
   });
-  const textOf = (end) => outputFiles.find(({ path }) => path.endsWith(end)).text;
-  const { code, map } = await transform(textOf(".js"), {
+  const { code, map = "" } = await transform(textOf(outputFiles, ".js"), {
     filename: name,
     isModule: format === "esm",
     minify: true,
     sourceMaps: true,
-    inputSourceMap: textOf(".js.map"),
+    inputSourceMap: textOf(outputFiles, ".js.map"),
     jsc: {
       target: "es2022",
       // Sequences save bytes, but fewer than they cost gzip.
@@ -101,18 +117,27 @@ export async function bundleSmall({ name, entry, format, define = {}, inject = [
 
 /**
  * Bundles one entry for a browser and returns the script's text; for tests.
- * @param {{ entry?: string, contents?: string, format?: "iife" | "esm", globalName?: string }} options
  * `entry` is a path from the repository's root; `contents` is TypeScript that imports from there (`#sdk/…` works too).
  */
-export async function bundleForBrowser({ entry, contents, format = "iife", globalName }) {
+export async function bundleForBrowser(
+  options: Pick<BuildOptions, "format" | "globalName"> & ({ entry: string } | { contents: string }),
+) {
+  const { format = "iife", globalName } = options;
   const { outputFiles } = await build({
     ...browserOptions(),
-    ...(contents === undefined
-      ? { entryPoints: [entry] }
-      : { stdin: { contents, resolveDir: root, loader: "ts", sourcefile: "bundled-for-browser.ts" } }),
+    ...("entry" in options
+      ? { entryPoints: [options.entry] }
+      : {
+          stdin: {
+            contents: options.contents,
+            resolveDir: root,
+            loader: "ts",
+            sourcefile: "bundled-for-browser.ts",
+          },
+        }),
     format,
-    globalName,
+    ...(globalName && { globalName }),
     write: false,
   });
-  return outputFiles[0].text;
+  return textOf(outputFiles);
 }

@@ -2,9 +2,9 @@
 // Otherwise it prints their sizes; test/bundles has the budgets.
 import { copyFile, readFile, rm } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { root } from "../root.ts";
+import type { Built } from "./output.ts";
 import {
   buildDemo,
   buildModules,
@@ -19,7 +19,7 @@ import { buildStatusPage } from "./status-page.ts";
 import { buildTypes } from "./types.ts";
 
 /** Builds the SDK's dist; returns what it built, or everything that went wrong. */
-async function buildSdkPackage(outDir) {
+async function buildSdkPackage(outDir: string) {
   await rm(outDir, { recursive: true, force: true });
   return settle(outDir, [
     buildScripts(outDir),
@@ -32,7 +32,7 @@ async function buildSdkPackage(outDir) {
 }
 
 /** Builds the server's dist. */
-async function buildSignalingPackage(outDir) {
+async function buildSignalingPackage(outDir: string) {
   await rm(outDir, { recursive: true, force: true });
   return settle(outDir, [
     buildSignaling(outDir),
@@ -42,12 +42,12 @@ async function buildSignalingPackage(outDir) {
   ]);
 }
 
-async function buildDemoPages(outDir) {
+async function buildDemoPages(outDir: string) {
   await rm(outDir, { recursive: true, force: true });
   return settle(outDir, [buildDemo(outDir)]);
 }
 
-async function settle(outDir, builds) {
+async function settle(outDir: string, builds: Promise<unknown>[]) {
   const results = await Promise.allSettled(builds);
   const errors = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
   // Half a build must not be taken for a whole one, which `ensureBuilt` recognizes by its date.
@@ -56,14 +56,18 @@ async function settle(outDir, builds) {
     return { built: [], errors };
   }
   return {
-    built: results.flatMap((result) => (result.status === "fulfilled" ? (result.value ?? []) : [])),
+    built: results.flatMap((result) =>
+      result.status === "fulfilled" ? ((result.value ?? []) as Built[]) : [],
+    ),
     errors,
   };
 }
 
+type Sizes = Record<string, { raw: number; gzip: number }>;
+
 /** Bytes of each file with the chunks that it loads, raw and compressed. */
-async function measure(built) {
-  const sizes = {};
+async function measure(built: readonly Built[]) {
+  const sizes: Sizes = {};
   for (const { file, parts } of built) {
     const contents = await Promise.all(parts.map((part) => readFile(part)));
     const raw = contents.reduce((sum, bytes) => sum + bytes.length, 0);
@@ -73,8 +77,8 @@ async function measure(built) {
   return sizes;
 }
 
-function printSizes(sizes) {
-  const rows = [["", "raw", "gzip"]];
+function printSizes(sizes: Sizes) {
+  const rows: [file: string, ...figures: string[]][] = [["", "raw", "gzip"]];
   for (const [file, { raw, gzip }] of Object.entries(sizes))
     rows.push([file, ...[raw, gzip].map((bytes) => bytes.toLocaleString("en"))]);
   const width = Math.max(...rows.map(([file]) => file.length));
@@ -89,7 +93,7 @@ async function copyCommonFiles() {
       await copyFile(join(root, file), join(root, "packages", name, file));
 }
 
-async function main({ quiet }) {
+async function main({ quiet }: { quiet: boolean }) {
   await copyCommonFiles();
   const results = await Promise.all([
     buildSdkPackage(join(root, "packages/sdk/dist")),
@@ -99,7 +103,7 @@ async function main({ quiet }) {
   if (!quiet) printSizes(await measure(results.flatMap(({ built }) => built)));
   const errors = results.flatMap((result) => result.errors);
   for (const error of errors)
-    console.error(`${relative(process.cwd(), fileURLToPath(import.meta.url))}: ${error.message}`);
+    console.error(`${relative(process.cwd(), import.meta.filename)}: ${error.message}`);
   return errors.length === 0 ? 0 : 1;
 }
 

@@ -4,9 +4,10 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
-import { build } from "esbuild";
+import { type BuildOptions, build, type Metafile } from "esbuild";
 import { root } from "../root.ts";
 import { browserOptions } from "./browser.ts";
+import { type Built, textOf } from "./output.ts";
 import { buildShareScript, EXTENSIONS, importBuiltScripts, PLAYER_SCRIPTS, ROOM_SCRIPTS } from "./scripts.ts";
 
 const SDK = "packages/sdk/src";
@@ -31,7 +32,7 @@ const SDK_NODE_MODULES = { "room-node": `${SDK}/room/node.ts`, vite: `${SDK}/cli
 /** Run beside a page that shares files. A module without imports, so that it may be served from anywhere on a site. */
 const SDK_WORKERS = { "rivulet-share-worker": `${SDK}/share/browser/worker.ts` };
 
-export async function buildShareScripts(outdir) {
+export async function buildShareScripts(outdir: string) {
   const worker = await bundle({
     ...browserOptions(),
     outdir,
@@ -43,14 +44,14 @@ export async function buildShareScripts(outdir) {
 }
 
 async function shareWorkerCode() {
-  const options = {
+  const { outputFiles } = await build({
     ...browserOptions(),
     entryPoints: SDK_WORKERS,
     format: "esm",
     minify: true,
     write: false,
-  };
-  return (await build(options)).outputFiles[0].text;
+  });
+  return textOf(outputFiles);
 }
 
 /**
@@ -69,7 +70,7 @@ const HEX_TABLE = {
  * stand-ins, so nothing is left to resolve or to polyfill. Shared chunks keep `instanceof RivuletError` true across
  * the entries.
  */
-export async function buildModules(outDir) {
+export async function buildModules(outDir: string) {
   const browser = browserOptions();
   const define = { ...browser.define, SHARE_WORKER_CODE: JSON.stringify(await shareWorkerCode()) };
   const built = await bundle({
@@ -81,8 +82,8 @@ export async function buildModules(outDir) {
     outdir: outDir,
   });
   // No chunk has side effects. A page without a bundler would download these for nothing, and esbuild warns of each.
-  for (const { parts } of built)
-    await writeFile(parts[0], readFileSync(parts[0], "utf8").replace(/^import "\.\/chunks\/.*\n/gm, ""));
+  for (const path of built.map(({ file }) => resolve(root, file)))
+    await writeFile(path, readFileSync(path, "utf8").replace(/^import "\.\/chunks\/.*\n/gm, ""));
   for (const file of new Set(built.flatMap(({ parts }) => parts))) {
     const code = readFileSync(file, "utf8");
     const prelude = code.includes("toBigInt") ? TO_BIGINT : "";
@@ -91,12 +92,12 @@ export async function buildModules(outDir) {
   return built;
 }
 
-export async function buildSdkCli(outDir) {
+export async function buildSdkCli(outDir: string) {
   return buildForNode({ cli: `${SDK}/cli/main.ts`, ...SDK_NODE_MODULES }, outDir);
 }
 
 /** What the server needs of the SDK is bundled, so that its package installs alone. */
-export async function buildSignaling(outDir) {
+export async function buildSignaling(outDir: string) {
   return buildForNode({ index: `${SIGNALING}/index.ts`, cli: `${SIGNALING}/cli.ts` }, outDir);
 }
 
@@ -116,22 +117,22 @@ const BUNDLED = {
   signaling: { preact: "LICENSE", uplot: "LICENSE" },
 };
 
-export async function writeBundledLicences(outDir, packageName) {
+export async function writeBundledLicences(outDir: string, packageName: keyof typeof BUNDLED) {
   const texts = Object.entries(BUNDLED[packageName]).map(([name, file]) => {
     const text = readFileSync(join(root, "node_modules", name, file), "utf8");
-    return `${name}\n\n${file === "README.md" ? /^# License\s+([^#]+)/m.exec(text)[1] : text}`;
+    return `${name}\n\n${file === "README.md" ? /^# License\s+([^#]+)/m.exec(text)?.[1] : text}`;
   });
   await mkdir(outDir, { recursive: true });
   await writeFile(join(outDir, "THIRD-PARTY-LICENSES.txt"), texts.join("\n---\n\n"));
 }
 
 /** One script for each page, straight from the SDK's source. */
-export async function buildDemo(outDir) {
+export async function buildDemo(outDir: string) {
   const folder = join(root, "demo/src/pages");
   if (!existsSync(folder)) return [];
   const pages = readdirSync(folder).filter((name) => name.endsWith(".ts"));
   const entries = Object.fromEntries(pages.map((name) => [basename(name, ".ts"), `demo/src/pages/${name}`]));
-  const common = { ...browserOptions(), format: "esm", minify: true, outdir: outDir };
+  const common = { ...browserOptions(), format: "esm", minify: true, outdir: outDir } as const;
   // esbuild does not copy the worker's file, which has to be beside the chunk that names it.
   await bundle({ ...common, entryPoints: { "rivulet-worker": `${SDK}/entries/worker-script.ts` } });
   const built = await bundle({
@@ -168,9 +169,9 @@ export const TYPE_ENTRIES = {
   signaling: { index: `${SIGNALING}/index.ts` },
 };
 
-const SHARED_CHUNKS = { format: "esm", splitting: true, chunkNames: "chunks/[name]-[hash]" };
+const SHARED_CHUNKS = { format: "esm", splitting: true, chunkNames: "chunks/[name]-[hash]" } as const;
 
-async function buildForNode(entries, outDir) {
+async function buildForNode(entries: Record<string, string>, outDir: string) {
   const built = await bundle({
     ...SHARED_CHUNKS,
     absWorkingDir: root,
@@ -193,7 +194,7 @@ async function buildForNode(entries, outDir) {
   return built;
 }
 
-async function bundle(options) {
+async function bundle(options: BuildOptions): Promise<Built[]> {
   // What is not minified reads like its source, and names each source file.
   const { metafile } = await build({ ...options, sourcemap: options.minify === true, metafile: true });
   return Object.entries(metafile.outputs)
@@ -202,15 +203,15 @@ async function bundle(options) {
 }
 
 /** A file and the chunks that are loaded with it, each once. */
-function withImports(metafile, file, found = new Set()) {
+function withImports(metafile: Metafile, file: string, found = new Set<string>()) {
   found.add(file);
-  for (const { path, kind, external } of metafile.outputs[file].imports) {
+  for (const { path, kind, external } of metafile.outputs[file]?.imports ?? []) {
     if (kind === "import-statement" && !external && !found.has(path)) withImports(metafile, path, found);
   }
   return [...found];
 }
 
-function present(entries) {
+function present(entries: Record<string, string>) {
   for (const [name, entry] of Object.entries(entries)) {
     if (!existsSync(join(root, entry))) throw new Error(`${name}.js has no source: ${entry} does not exist.`);
   }

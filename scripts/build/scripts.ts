@@ -3,8 +3,9 @@
 import { createHash } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
+import type { Plugin } from "esbuild";
 import { root } from "../root.ts";
-import { bundleSmall } from "./browser.ts";
+import { bundleSmall, type Script } from "./browser.ts";
 
 const SDK = "packages/sdk/src";
 
@@ -50,29 +51,29 @@ const LATE = { native: "site/native-hls/index.ts", panel: "entries/panel-script.
 const FOR_APPS = { app: "entries/app-script.ts", forget: "site/forget.ts" };
 
 /** An esbuild plugin: `import()` of a script's entry imports that script, so that apps and tags load the same code. */
-export const importBuiltScripts = {
+export const importBuiltScripts: Plugin = {
   name: "import-built-scripts",
   setup: (bundler) =>
     bundler.onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
       if (kind !== "dynamic-import") return undefined;
       const scripts = Object.entries({ ...PARTS, ...EARLY, ...LATE, ...FOR_APPS });
       const [name] = scripts.find(([, entry]) => join(root, SDK, entry) === join(resolveDir, path)) ?? [];
-      return name && { path: `./rivulet-${name}.js`, external: true };
+      return name ? { path: `./rivulet-${name}.js`, external: true } : undefined;
     }),
 };
 
-const modules = (entries) =>
+const modules = (entries: Record<string, string>): Script[] =>
   Object.entries(entries).map(([name, entry]) => ({
     name: `rivulet-${name}.js`,
     entry: `${SDK}/${entry}`,
     format: "esm",
   }));
-const classic = (entries) =>
+const classic = (entries: Record<string, string>): Script[] =>
   Object.entries(entries).map(([name, entry]) => ({ name: `${name}.js`, entry, format: "iife" }));
 
-export async function buildScripts(outDir) {
+export async function buildScripts(outDir: string) {
   await mkdir(outDir, { recursive: true });
-  const write = (scripts) => Promise.all(scripts.map((script) => writeSmall(outDir, script)));
+  const write = (scripts: Script[]) => Promise.all(scripts.map((script) => writeSmall(outDir, script)));
   const [parts, early, late, standalone] = await Promise.all([
     write(modules({ ...PARTS, ...FOR_APPS })),
     write(modules(EARLY)),
@@ -84,7 +85,9 @@ export async function buildScripts(outDir) {
     ]),
   ]);
   const whole = await writeSmall(outDir, {
-    ...modules({ engine: "entries/whole-script.ts" })[0],
+    name: "rivulet-engine.js",
+    entry: `${SDK}/entries/whole-script.ts`,
+    format: "esm",
     // As a string: for an object, esbuild would add an initializer call to each of the modules.
     define: { BUILT_HASHES: JSON.stringify(JSON.stringify(hashesOf(late))) },
   });
@@ -93,33 +96,37 @@ export async function buildScripts(outDir) {
     query: `?${sha256(JSON.stringify(hashes), "hex").slice(0, 8)}`,
     hashes,
   };
-  const [first] = classic({ rivulet: `${SDK}/entries/script.ts` });
+  const first: Script = { name: "rivulet.js", entry: `${SDK}/entries/script.ts`, format: "iife" };
   const script = await writeSmall(outDir, { ...first, define: { BUILT_SCRIPTS: JSON.stringify(built) } });
   return [script, ...early, ...parts, whole, ...late, ...standalone];
 }
 
 /** `<rivulet-share>`. It looks for its worker beside itself, and has the worker's code for where that is missing. */
-export async function buildShareScript(outDir, workerCode) {
+export async function buildShareScript(outDir: string, workerCode: string) {
   await mkdir(outDir, { recursive: true });
-  const [script] = classic({ "rivulet-share": `${SDK}/share/element/script.ts` });
+  const script: Script = {
+    name: "rivulet-share.js",
+    entry: `${SDK}/share/element/script.ts`,
+    format: "iife",
+  };
   const define = { "import.meta.url": "SCRIPT_URL", SHARE_WORKER_CODE: JSON.stringify(workerCode) };
   return writeSmall(outDir, { ...script, define, inject: [`${SDK}/share/element/script-url.ts`] });
 }
 
-function hashesOf(scripts) {
+function hashesOf(scripts: readonly { name: string; hash: string }[]) {
   return Object.fromEntries(scripts.map(({ name, hash }) => [name.replace(/^rivulet-|\.js$/g, ""), hash]));
 }
 
 /** The scripts of which much runs on the main thread as soon as they have loaded. */
 const EAGER = /^rivulet(\.js|-(waiting|site|viewer|app|core))/;
 
-async function writeSmall(outDir, options) {
+async function writeSmall(outDir: string, options: Script) {
   const { code, map } = await bundleSmall({ ...options, isEager: EAGER.test(options.name) });
   const file = join(outDir, options.name);
   await Promise.all([writeFile(file, code), writeFile(`${file}.map`, map)]);
   return { name: options.name, hash: sha256(code, "base64"), file: relative(root, file), parts: [file] };
 }
 
-function sha256(text, encoding) {
+function sha256(text: string, encoding: "hex" | "base64") {
   return createHash("sha256").update(text).digest(encoding);
 }

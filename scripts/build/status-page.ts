@@ -5,10 +5,11 @@ import { join, relative } from "node:path";
 import { build } from "esbuild";
 import { root } from "../root.ts";
 import { browserOptions } from "./browser.ts";
+import { textOf } from "./output.ts";
 
 const SOURCE = "packages/signaling/src/services/status/page";
 
-export async function buildStatusPage(outDir) {
+export async function buildStatusPage(outDir: string) {
   const [template, script, style] = await Promise.all([
     readFile(join(root, SOURCE, "status.html"), "utf8"),
     bundled("main.ts"),
@@ -24,8 +25,13 @@ export async function buildStatusPage(outDir) {
   return [{ file: relative(root, file), parts: [file] }];
 }
 
-async function bundled(entry) {
-  const options = { entryPoints: [`${SOURCE}/${entry}`], format: "esm", minify: true, write: false };
-  const { outputFiles } = await build({ ...browserOptions(), ...options });
-  return outputFiles[0].text;
+async function bundled(entry: string) {
+  const { outputFiles } = await build({
+    ...browserOptions(),
+    entryPoints: [`${SOURCE}/${entry}`],
+    format: "esm",
+    minify: true,
+    write: false,
+  });
+  return textOf(outputFiles);
 }

@@ -1,30 +1,25 @@
 // Type declarations: the compiler writes one file for each source, and Rollup keeps of them what the entries reach.
 // Whether the types hold is for `npm run typecheck`, which sees the whole tree.
 import { execFile } from "node:child_process";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
-import { rollup } from "rollup";
+import { type OutputBundle, rollup } from "rollup";
 import { dts } from "rollup-plugin-dts";
 import { root } from "../root.ts";
 
-/**
- * Writes NAME.d.ts for each entry. What several entries reach goes into chunks, so that a class stays one type.
- * @param {Record<string, string>} entries sources by name, from the repository's root
- * @param {string} outDir
- */
-export async function buildTypes(entries, outDir) {
-  const folder = await mkdtemp(join(tmpdir(), "rivulet-types-"));
-  try {
-    await compile(entries, folder);
-    await rollUp(entries, folder, outDir);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+/** Sources by name, from the repository's root. */
+type Entries = Readonly<Record<string, string>>;
+
+/** Writes NAME.d.ts for each entry. What several entries reach goes into chunks, so that a class stays one type. */
+export async function buildTypes(entries: Entries, outDir: string) {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "rivulet-types-"));
+  await compile(entries, folder.path);
+  await rollUp(entries, folder.path, outDir);
 }
 
-async function compile(entries, folder) {
+async function compile(entries: Entries, folder: string) {
   const config = {
     extends: join(root, "tsconfig.base.json"),
     compilerOptions: {
@@ -32,7 +27,7 @@ async function compile(entries, folder) {
       noCheck: true,
       declaration: true,
       emitDeclarationOnly: true,
-      lib: ["ES2022", "DOM", "DOM.Iterable"],
+      lib: ["ESNext", "DOM"],
       types: ["node"],
       typeRoots: [join(root, "node_modules/@types")],
       rootDir: root,
@@ -46,11 +41,12 @@ async function compile(entries, folder) {
   try {
     await promisify(execFile)(process.execPath, [compiler, "-p", folder], { cwd: root });
   } catch (error) {
-    throw new Error(`Writing the type declarations failed:\n${error.stdout}${error.stderr}`);
+    const { stdout, stderr } = error as { stdout: string; stderr: string };
+    throw new Error(`Writing the type declarations failed:\n${stdout}${stderr}`);
   }
 }
 
-async function rollUp(entries, folder, outDir) {
+async function rollUp(entries: Entries, folder: string, outDir: string) {
   const bundle = await rollup({
     input: Object.fromEntries(
       Object.entries(entries).map(([name, entry]) => [name, join(folder, entry.replace(/\.ts$/, ".d.ts"))]),
@@ -77,8 +73,9 @@ async function rollUp(entries, folder, outDir) {
  * Turns a chunk's `interface A {} export { A }` into `export interface A {}`. Otherwise TypeScript 4.9 and 5.0 do not see
  * that an entry exports A too, and cannot write the declarations of a user's `export const { stats } = rivulet`.
  */
-function exportInPlace(_options, files) {
-  for (const chunk of Object.values(files).filter(({ isEntry }) => !isEntry)) {
+function exportInPlace(_options: unknown, files: OutputBundle) {
+  for (const chunk of Object.values(files)) {
+    if (chunk.type !== "chunk" || chunk.isEntry) continue;
     const moved = new Set();
     chunk.code = chunk.code
       .replace(/^(?:declare \w+|interface|type) ([\w$]+)/gm, (start, name) => {
@@ -96,6 +93,6 @@ function exportInPlace(_options, files) {
 }
 
 /** The server's package installs alone, so it gets a copy of the SDK's types that it uses. */
-function sdkPaths(tree) {
+function sdkPaths(tree: string) {
   return { "@rivulet/sdk/*": [join(tree, "packages/sdk/src/*/index")] };
 }

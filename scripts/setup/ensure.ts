@@ -40,12 +40,15 @@ function isInstalled() {
   const present = join(root, "node_modules/.package-lock.json");
   if (!existsSync(present) || !hasBuildTools()) return false;
   if (statSync(present).mtimeMs >= statSync(wanted).mtimeMs) return true;
-  const have = JSON.parse(readFileSync(present, "utf8")).packages;
-  const want = JSON.parse(readFileSync(wanted, "utf8")).packages;
-  return Object.entries(want).every(
+  const have = packagesOf(present);
+  return Object.entries(packagesOf(wanted)).every(
     ([path, { version, optional }]) =>
       !path.startsWith("node_modules/") || optional || have[path]?.version === version,
   );
+}
+
+function packagesOf(lockFile: string): Record<string, { version?: string; optional?: boolean }> {
+  return JSON.parse(readFileSync(lockFile, "utf8")).packages;
 }
 
 /** Packages that only some tests and benches need. Each list is in the folder of this name below test/support/. */
@@ -58,8 +61,10 @@ export const TEST_PACKAGES = {
   "embedded-players": "the players that the documentation has recipes for",
 };
 
+export type TestPackages = keyof typeof TEST_PACKAGES;
+
 /** Installs one of the lists above. */
-export function ensureTestPackages(name) {
+export function ensureTestPackages(name: TestPackages) {
   const folder = join(root, "test/support", name);
   const present = join(folder, "node_modules/.package-lock.json");
   const wanted = join(folder, "package-lock.json");
@@ -96,13 +101,13 @@ function isBuilt() {
   return outputs.every((folder) => Math.max(0, ...datesBelow(folder)) > newestSource);
 }
 
-function datesBelow(folder) {
+function datesBelow(folder: string) {
   if (!existsSync(folder)) return [];
   return readdirSync(folder, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
     .map((entry) => dateOf(join(entry.parentPath, entry.name)));
 }
 
-function dateOf(file) {
+function dateOf(file: string) {
   return statSync(file).mtimeMs;
 }

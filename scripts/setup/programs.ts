@@ -5,12 +5,24 @@ import { delimiter, join } from "node:path";
 import { canInstall, installPackages, unpackedFolder, unpackPackages } from "./debian.ts";
 import { download, SetupError } from "./download.ts";
 
-/**
- * `names` are looked for on PATH, unless the variable `env` says where the program is. `instead`: a slower program that does
- * the same. `unpack`: Debian packages that are unpacked into the project's cache, because installing `debianPackage` would
- * enable and start a service. `condaPackage`: from conda-forge into that cache, for what Debian lacks.
- * `libraries`: Debian packages that it needs beside that.
- */
+interface Program {
+  /** The environment variable that can say where the program is. */
+  readonly env: string;
+  /** Looked for on PATH. */
+  readonly names: readonly string[];
+  readonly elsewhere: readonly string[];
+  readonly versionFlag: string;
+  readonly debianPackage?: string;
+  /** Debian packages that are unpacked into the project's cache, because installing `debianPackage` would start a service. */
+  readonly unpack?: readonly string[];
+  /** From conda-forge into that cache, for what Debian lacks. */
+  readonly condaPackage?: string;
+  /** Debian packages that it needs beside that. */
+  readonly libraries?: readonly string[];
+  /** A slower program that does the same. */
+  readonly instead?: "chromium";
+}
+
 const PROGRAMS = {
   chromium: {
     env: "CHROME_PATH",
@@ -184,7 +196,10 @@ const PROGRAMS = {
     debianPackage: "openssl",
     versionFlag: "version",
   },
-};
+} satisfies Record<string, Program>;
+
+/** A program that npm does not bring. */
+export type ProgramName = keyof typeof PROGRAMS;
 
 /** Switches off what Chromium does besides showing pages. */
 export const CHROMIUM_ARGS = [
@@ -200,13 +215,13 @@ export const CHROMIUM_ARGS = [
 ];
 
 /** The path of the program, or of its substitute; undefined when neither is installed. */
-export function findProgram(name) {
-  const { instead } = PROGRAMS[name];
+export function findProgram(name: ProgramName): string | undefined {
+  const { instead }: Program = PROGRAMS[name];
   return findItself(name) ?? (instead && findProgram(instead));
 }
 
-function findItself(name) {
-  const { env, names, elsewhere, versionFlag } = PROGRAMS[name];
+function findItself(name: ProgramName) {
+  const { env, names, elsewhere, versionFlag }: Program = PROGRAMS[name];
   const configured = process.env[env];
   if (configured) {
     if (isExecutable(configured)) return configured;
@@ -214,7 +229,7 @@ function findItself(name) {
   }
   const folders = (process.env.PATH ?? "").split(delimiter).filter((folder) => folder !== "");
   const unpacked = ["usr/bin", "usr/sbin"].map((folder) => join(unpackedFolder(name), folder));
-  const filesIn = (list) => names.flatMap((file) => list.map((folder) => join(folder, file)));
+  const filesIn = (list: string[]) => names.flatMap((file) => list.map((folder) => join(folder, file)));
   const candidates = [...filesIn(folders), ...elsewhere, ...filesIn(unpacked)];
   return candidates.find((file) => isExecutable(file) && runs(file, versionFlag));
 }
@@ -223,15 +238,15 @@ function findItself(name) {
  * The path of a program that a test or a bench drives. This call is all it takes to need one: `npm test` looks for it in each
  * test file and in what that imports, installs what is missing, and leaves out the tests whose program it cannot install.
  */
-export function program(name) {
+export function program(name: ProgramName) {
   const path = findProgram(name);
   if (path === undefined) throw new SetupError(adviceFor(name));
   return path;
 }
 
 /** How to install a missing program, in one line. */
-function adviceFor(name) {
-  const { env, debianPackage, condaPackage } = PROGRAMS[name];
+function adviceFor(name: ProgramName) {
+  const { env, debianPackage, condaPackage }: Program = PROGRAMS[name];
   const how = condaPackage
     ? `micromamba install -c conda-forge ${condaPackage}`
     : `Debian: apt-get install ${debianPackage}`;
@@ -239,15 +254,15 @@ function adviceFor(name) {
 }
 
 /** Finds a program, or installs it where that is possible; names it in its variable for the programs started from here. */
-export function ensureProgram(name) {
-  const { env } = PROGRAMS[name];
+export function ensureProgram(name: ProgramName) {
+  const { env }: Program = PROGRAMS[name];
   const found = findItself(name) ?? installOrFallBack(name);
   process.env[env] = found;
   return found;
 }
 
 /** Where a program cannot be installed, without root or a network, its substitute is used. */
-function installOrFallBack(name) {
+function installOrFallBack(name: ProgramName) {
   try {
     return install(name);
   } catch (error) {
@@ -257,8 +272,8 @@ function installOrFallBack(name) {
   }
 }
 
-function install(name) {
-  const { debianPackage, condaPackage, unpack, libraries } = PROGRAMS[name];
+function install(name: ProgramName) {
+  const { debianPackage = "", condaPackage, unpack, libraries }: Program = PROGRAMS[name];
   const advice = adviceFor(name);
   if (libraries && canInstall()) installPackages(libraries, advice);
   if (condaPackage) installFromConda(condaPackage, join(unpackedFolder(name), "usr"), advice);
@@ -270,14 +285,14 @@ function install(name) {
   return installed;
 }
 
-function installFromConda(name, folder, advice) {
+function installFromConda(name: string, folder: string, advice: string) {
   if (!runs("micromamba", "--version")) throw new SetupError(advice);
   console.error(`Installing ${name} (micromamba) …`);
   const args = ["create", "-y", "-q", "-p", folder, "-c", "conda-forge", name];
   if (!download("micromamba", args, { advice, refusal: /does not exist/ })) throw new SetupError(advice);
 }
 
-export function isExecutable(file) {
+export function isExecutable(file: string) {
   try {
     accessSync(file, constants.X_OK);
     return statSync(file).isFile();
@@ -287,6 +302,6 @@ export function isExecutable(file) {
 }
 
 /** Ubuntu's chromium-browser is a script that only says to install a snap. */
-function runs(file, versionFlag) {
+function runs(file: string, versionFlag: string) {
   return spawnSync(file, [versionFlag], { timeout: 20_000, stdio: "ignore" }).status === 0;
 }

@@ -16,7 +16,7 @@ const SIGNS = [
 ];
 
 /** `file`: its path from the root. What it imports is not considered. */
-export function usesBuild(file, text) {
+export function usesBuild(file: string, text: string) {
   const code = text.replace(COMMENT_LINES, "").replace(SOURCE_IMPORTS, "");
   if (file.startsWith("packages/")) return file !== SERVER_DIST && code.includes("../dist/");
   // These only find and install programs.

@@ -1,5 +1,5 @@
 // Runs one stage as a child process of its own group, and leaves nothing of it behind.
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,10 +9,23 @@ import { startCpuMeter } from "./cpu-meter.ts";
 const MARK = "RIVULET_TEST_STAGE";
 /** A stage that takes longer than this hangs, minutes; --full has the longest. */
 const LIMIT_MINUTES = 120;
-const running = new Set();
+const running = new Set<Running>();
 
-/** @returns {Promise<{status: number, output: string, cpuSeconds: number}>} */
-export async function runChild({ command, args, env, onOutput }) {
+interface Running {
+  readonly child: ChildProcess;
+  readonly mark: string;
+}
+
+interface Command {
+  readonly command: string;
+  readonly args: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  readonly onOutput?: ((text: string) => void) | undefined;
+}
+
+type Signal = NodeJS.Signals | 0;
+
+export async function runChild({ command, args, env, onOutput }: Command) {
   const mark = randomUUID();
   // Programs disagree on which of the two wins; what is shown is a log.
   const { FORCE_COLOR: _, ...environment } = process.env;
@@ -26,7 +39,7 @@ export async function runChild({ command, args, env, onOutput }) {
   running.add(entry);
   const meter = startCpuMeter(child.pid);
   let output = "";
-  const take = (text) => {
+  const take = (text: string) => {
     output += text;
     onOutput?.(text);
   };
@@ -37,7 +50,7 @@ export async function runChild({ command, args, env, onOutput }) {
     void end(entry);
   }, LIMIT_MINUTES * 60_000);
   const closed = new Promise((resolve) => child.once("close", resolve));
-  const status = await new Promise((resolve) => {
+  const status = await new Promise<number>((resolve) => {
     child.once("error", (error) => {
       take(`${error.message}\n`);
       resolve(1);
@@ -60,7 +73,7 @@ export async function endAll() {
 }
 
 /** SIGTERM, some time to end (a browser needs a moment), then SIGKILL. */
-async function end(entry) {
+async function end(entry: Running) {
   const isRunning = entry.child.exitCode === null && entry.child.signalCode === null;
   if (isRunning) signalAll(entry, "SIGTERM");
   for (let i = 0; i < 20; i++) {
@@ -71,20 +84,20 @@ async function end(entry) {
   signalAll(entry, "SIGKILL");
 }
 
-function isAnyLeft(entry) {
+function isAnyLeft(entry: Running) {
   return signalGroup(entry.child.pid, 0) || marked(entry.mark).length > 0;
 }
 
-function signalAll(entry, signal) {
+function signalAll(entry: Running, signal: Signal) {
   signalGroup(entry.child.pid, signal);
-  for (const pid of marked(entry.mark)) signalProcess(pid, signal);
+  for (const pid of marked(entry.mark)) signalProcess(Number(pid), signal);
 }
 
-function signalGroup(pid, signal) {
+function signalGroup(pid: number | undefined, signal: Signal) {
   return pid !== undefined && signalProcess(-pid, signal);
 }
 
-function signalProcess(pid, signal) {
+function signalProcess(pid: number, signal: Signal) {
   try {
     process.kill(pid, signal);
     return true;
@@ -94,7 +107,7 @@ function signalProcess(pid, signal) {
 }
 
 /** Processes that inherited our mark: puppeteer starts browsers in groups of their own, out of reach of the above. */
-function marked(mark) {
+function marked(mark: string) {
   if (process.platform !== "linux") return [];
   return readdirSync("/proc").filter((name) => {
     if (!/^\d+$/.test(name)) return false;

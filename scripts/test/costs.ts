@@ -6,35 +6,29 @@ import { canMeasureCpu } from "./cpu-meter.ts";
 const LIST = "costs.jsonl";
 const DEAREST = 20;
 
-/**
- * @param {string} folder
- * @param {{file: string, cpuSeconds: number, seconds: number}} cost
- */
-export function recordCost(folder, cost) {
+interface Cost {
+  readonly file: string;
+  readonly cpuSeconds: number;
+  readonly seconds: number;
+}
+
+export function recordCost(folder: string, cost: Cost) {
   appendFileSync(join(folder, LIST), `${JSON.stringify(cost)}\n`);
 }
 
-/**
- * @param {number} seconds
- * @param {number} cpuSeconds
- */
-export function timeColumns(seconds, cpuSeconds) {
-  const column = (value) => `${value.toFixed(1).padStart(7)} s`;
+export function timeColumns(seconds: number, cpuSeconds: number) {
+  const column = (value: number) => `${value.toFixed(1).padStart(7)} s`;
   return column(seconds) + (canMeasureCpu ? ` ${column(cpuSeconds)} CPU` : "");
 }
 
-/**
- * A table of the files that took most CPU time, or of all.
- * @param {string} folder
- * @param {boolean} isWhole
- */
-export function dearestFiles(folder, isWhole) {
+/** A table of the files that took most CPU time, or of all. */
+export function dearestFiles(folder: string, isWhole: boolean) {
   const list = join(folder, LIST);
   if (!existsSync(list)) return "";
   const costs = readFileSync(list, "utf8")
     .trim()
     .split("\n")
-    .map((line) => JSON.parse(line));
+    .map((line): Cost => JSON.parse(line));
   const rows = costs
     .sort((a, b) => b.cpuSeconds - a.cpuSeconds)
     .slice(0, isWhole ? undefined : DEAREST)

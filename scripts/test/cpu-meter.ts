@@ -9,11 +9,9 @@ const SAMPLE_MS = 500;
 
 /**
  * A browser ends without waiting for its renderers, whose time then leaves the tree. So the meter samples the tree, and
- * adds up the increases.
- * @param {number} pid
- * @returns {{seconds(): number, stop(): void}} `seconds`: since the process started; 0 where it cannot be measured.
+ * adds up the increases. `seconds` counts since the process started, and is 0 where it cannot be measured.
  */
-export function startCpuMeter(pid) {
+export function startCpuMeter(pid: number | undefined) {
   const ticksOfTree = treeReader(pid);
   let total = 0;
   let last = 0;
@@ -27,12 +25,9 @@ export function startCpuMeter(pid) {
   return { seconds: sample, stop: () => clearInterval(timer) };
 }
 
-/**
- * Returns a function that reads the ticks of a tree. It reads a process of another tree only once: none changes sides.
- * @param {number} root
- */
-function treeReader(root) {
-  let others = new Set();
+/** Returns a function that reads the ticks of a tree. It reads a process of another tree only once: none changes sides. */
+function treeReader(root: number | undefined) {
+  let others = new Set<number>();
   return () => {
     const all = readdirSync("/proc").map(Number).filter(Number.isInteger);
     const processes = all.filter((pid) => !others.has(pid)).flatMap(readProcess);
@@ -44,11 +39,8 @@ function treeReader(root) {
   };
 }
 
-/**
- * See proc_pid_stat(5). The ticks are utime, stime, cutime and cstime.
- * @param {number} pid
- */
-function readProcess(pid) {
+/** See proc_pid_stat(5). The ticks are utime, stime, cutime and cstime. */
+function readProcess(pid: number) {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");

@@ -5,9 +5,21 @@
 import { existsSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import type { Metafile, Plugin, PluginBuild } from "esbuild";
 import { root } from "../root.ts";
 import { SetupError } from "../setup/download.ts";
+import type { TestPackages } from "../setup/ensure.ts";
+import type { ProgramName } from "../setup/programs.ts";
 import { usesBuild } from "./build-use.ts";
+
+export interface Test {
+  readonly file: string;
+  readonly needs: ReadonlySet<ProgramName | TestPackages>;
+  readonly needsBuild?: boolean;
+  /** It needs a process of its own. */
+  readonly isAlone?: boolean;
+  readonly isSeeded?: boolean;
+}
 
 /** It is compiled with the tests, so that their processes need not load Node's type stripper. */
 const RUN_FILES = "scripts/test/run-files";
@@ -16,13 +28,13 @@ const RUN_FILES = "scripts/test/run-files";
  * Test files below test/ whose path contains one of the patterns, or all of them; `/`-separated, from the root.
  * A `*.full.test.ts` file is included with `isFull`, or when a pattern matches no other kind.
  */
-export function findTests(patterns, isFull) {
+export function findTests(patterns: readonly string[], isFull: boolean) {
   const wanted = patterns.map((pattern) => {
     const path = resolve(pattern);
     if (!path.startsWith(root) || !existsSync(path)) return pattern;
     return toPath(relative(root, path)) + (statSync(path).isDirectory() ? "/" : "");
   });
-  const all = readdirSync(join(root, "test"), { recursive: true })
+  const all = readdirSync(join(root, "test"), { recursive: true, encoding: "utf8" })
     .map((file) => `test/${toPath(file)}`)
     .filter((file) => file.endsWith(".test.ts") && !file.includes("/node_modules/"))
     .sort();
@@ -34,13 +46,10 @@ export function findTests(patterns, isFull) {
   return all.filter((file) => found.includes(file));
 }
 
-const toPath = (file) => file.replaceAll("\\", "/");
+const toPath = (file: string) => file.replaceAll("\\", "/");
 
-/**
- * Compiles test files into a folder.
- * @returns {Promise<{file: string, needs: Set<string>, needsBuild: boolean, isAlone: boolean, isSeeded: boolean}[]>} `needs`: names of scripts/setup/programs.ts, and of folders with others' packages.
- */
-export async function compileTests(files, outdir) {
+/** Compiles test files into a folder. */
+export async function compileTests(files: readonly string[], outdir: string): Promise<Test[]> {
   const { build } = await import("esbuild");
   const compiled = build({
     absWorkingDir: root,
@@ -68,9 +77,9 @@ export async function compileTests(files, outdir) {
 }
 
 /** An esbuild plugin that bundles our own sources alone. Files still find their neighbours by `import.meta`. */
-export const packagesOutside = { name: "packages-outside", setup: leaveInPlace };
+export const packagesOutside: Plugin = { name: "packages-outside", setup: leaveInPlace };
 
-function leaveInPlace(build) {
+function leaveInPlace(build: PluginBuild) {
   build.onResolve({ filter: /^[a-z@]/ }, ({ path, kind }) =>
     kind === "entry-point" || path.startsWith("@rivulet/") ? undefined : { path, external: true },
   );
@@ -86,12 +95,12 @@ function leaveInPlace(build) {
 }
 
 /** Follows what a file imports. */
-function needsOf(file, inputs) {
+function needsOf(file: string, inputs: Metafile["inputs"]) {
   const found = new Set([file]);
   for (const one of found)
     for (const { path } of inputs[one]?.imports ?? []) if (inputs[path]) found.add(path);
   const own = [...found].map(ownNeedsOf);
-  const needs = new Set(own.flatMap(({ programs }) => programs));
+  const needs = new Set<ProgramName | TestPackages>(own.flatMap(({ programs }) => programs));
   if (found.has("test/support/third-party/packages.ts")) needs.add("third-party");
   if (found.has("test/support/page-libraries/packages.ts")) needs.add("page-libraries");
   if (found.has("test/support/ffmpeg-wasm/packages.ts")) needs.add("ffmpeg-wasm");
@@ -106,39 +115,36 @@ function needsOf(file, inputs) {
   };
 }
 
-const ownNeeds = new Map();
+const ownNeeds = new Map<string, { programs: ProgramName[]; build: boolean }>();
 
 /** What a file asks for itself. */
-function ownNeedsOf(file) {
-  if (!ownNeeds.has(file)) {
+function ownNeedsOf(file: string) {
+  return ownNeeds.getOrInsertComputed(file, () => {
     const text = readFileSync(join(root, file), "utf8");
-    const programs = Array.from(text.matchAll(/\bprogram\("([\w-]+)"\)/g), ([, name]) => name);
-    ownNeeds.set(file, { programs, build: usesBuild(file, text) });
-  }
-  return ownNeeds.get(file);
+    const programs = Array.from(text.matchAll(/\bprogram\("([\w-]+)"\)/g), ([, name]) => name as ProgramName);
+    return { programs, build: usesBuild(file, text) };
+  });
 }
 
 /**
  * Writes a script for each process: one for the tests that `together` gives the same name, and one for each isolated test.
  * Those with most files start first: a long one that started last would leave the other cores idle.
  */
-export function writeRuns(tests, outdir, together) {
-  const runs = new Map();
-  for (const test of tests) {
-    const name = test.isAlone ? test.file : together(test);
-    runs.set(name, [...(runs.get(name) ?? []), test.file]);
-  }
+export function writeRuns(tests: readonly Test[], outdir: string, together: (test: Test) => string) {
+  const runs = Map.groupBy(tests, (test) => (test.isAlone ? test.file : together(test)));
   // Node starts them in the order of their names.
   return [...runs]
     .sort(([, a], [, b]) => b.length - a.length)
-    .map(([name, files], at) => writeRun(outdir, `${String(at).padStart(3, "0")}-${name}`, { files }));
+    .map(([name, own], at) =>
+      writeRun(outdir, `${String(at).padStart(3, "0")}-${name}`, { files: own.map(({ file }) => file) }),
+    );
 }
 
 /**
  * Writes a script for each of this many processes. A process that has finished a test file takes the next one, so that all
  * are busy to the end. Tests that are to be alone have processes of their own.
  */
-export function writeQueue(tests, outdir, processes) {
+export function writeQueue(tests: readonly Test[], outdir: string, processes: number) {
   const queued = tests.filter(({ isAlone }) => !isAlone).map(({ file }) => file);
   const waiting = queued.slice(processes);
   return [
@@ -150,7 +156,11 @@ export function writeQueue(tests, outdir, processes) {
 }
 
 /** The process runs all of `files`, and shares those that are `waiting` with other processes. */
-function writeRun(outdir, name, { files, waiting = [] }) {
+function writeRun(
+  outdir: string,
+  name: string,
+  { files, waiting = [] }: { files: string[]; waiting?: string[] },
+) {
   const run = join(outdir, `${name.replaceAll("/", "-")}.mjs`);
   const library = JSON.stringify(`./${RUN_FILES}.mjs`);
   const args = [outdir, files, waiting].map((value) => JSON.stringify(value)).join(", ");

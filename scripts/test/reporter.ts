@@ -1,7 +1,8 @@
 // A reporter for node:test: failures in full, what the tests printed and measured, and a last line `N passed, N failed`.
 import { readFileSync } from "node:fs";
-import { SourceMap } from "node:module";
+import { SourceMap, type SourceMapping } from "node:module";
 import { relative } from "node:path";
+import type { TestEvent } from "node:test/reporters";
 import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
 
@@ -12,15 +13,18 @@ const SUMMARY = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) /;
 /** The name of an empty suite that follows each file's, and is no test. */
 export const END_OF_FILE = "(end of file)";
 
-export default async function* report(events) {
+type Failure = Error & { readonly failureType?: string };
+
+export default async function* report(events: AsyncIterable<TestEvent>) {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   /** The names from the outermost suite, which is called as its file, to what runs now. */
-  let names = [];
-  const pathOf = ({ nesting, name }) => [...names.slice(0, nesting), name].join(" › ");
+  let names: string[] = [];
+  const pathOf = ({ nesting, name }: { nesting: number; name: string }) =>
+    [...names.slice(0, nesting), name].join(" › ");
   // A test that only holds others is announced after them and not counted.
-  let deepest = [];
+  let deepest: boolean[] = [];
   for await (const { type, data } of events) {
-    if (data?.name === END_OF_FILE) continue;
+    if (data && "name" in data && data.name === END_OF_FILE) continue;
     if (type === "test:start") names = [...names.slice(0, data.nesting), data.name];
     if (type === "test:stdout" || type === "test:stderr") yield data.message;
     if (type === "test:diagnostic" && !SUMMARY.test(data.message)) yield `ℹ ${data.message}\n`;
@@ -30,7 +34,8 @@ export default async function* report(events) {
     deepest[data.nesting] = true;
     // Node passes a file in which no test ran, which a typing error can cause.
     const isEmptyFile = type === "test:pass" && data.nesting === 0 && !isParent;
-    const failure = isEmptyFile ? new Error("No test ran.") : data.details.error;
+    const error = type === "test:fail" ? data.details.error : undefined;
+    const failure: Failure | undefined = isEmptyFile ? new Error("No test ran.") : error;
     if (failure && data.todo === undefined && failure.failureType !== "subtestsFailed") {
       counts.failed++;
       yield `✖ ${pathOf(data)}\n${explain(failure)}\n\n`;
@@ -45,31 +50,28 @@ export default async function* report(events) {
   yield `${counts.passed} passed, ${counts.failed} failed${skipped}\n`;
 }
 
-function explain(failure) {
+function explain(failure: Failure) {
   const text = inspect(failure.cause ?? failure, { depth: 8 }).replace(/^ *at .*node:internal\/.*\n/gm, "");
   return inSources(text).replace(/^/gm, "    ");
 }
 
 /** A stack's lines name compiled files; people know the sources. */
-function inSources(text) {
+function inSources(text: string) {
   return text.replace(/(file:\/\/\S+?\.mjs):(\d+):(\d+)/g, (place, url, line, column) => {
-    const { originalSource, originalLine, originalColumn } =
-      mapOf(url)?.findEntry(line - 1, column - 1) ?? {};
-    if (originalSource === undefined) return place;
+    const entry = maps.getOrInsertComputed(url, readMap)?.findEntry(line - 1, column - 1) ?? {};
+    if (!("originalSource" in entry)) return place;
+    const { originalSource, originalLine, originalColumn } = entry as SourceMapping;
     const source = relative(process.cwd(), fileURLToPath(new URL(originalSource, url)));
     return `${source}:${originalLine + 1}:${originalColumn + 1}`;
   });
 }
 
-const maps = new Map();
+const maps = new Map<string, SourceMap | undefined>();
 
-function mapOf(url) {
-  if (!maps.has(url)) {
-    try {
-      maps.set(url, new SourceMap(JSON.parse(readFileSync(fileURLToPath(`${url}.map`), "utf8"))));
-    } catch {
-      maps.set(url, undefined);
-    }
+function readMap(url: string) {
+  try {
+    return new SourceMap(JSON.parse(readFileSync(fileURLToPath(`${url}.map`), "utf8")));
+  } catch {
+    return undefined;
   }
-  return maps.get(url);
 }

@@ -13,16 +13,12 @@ const FILE_LIMIT_MS = 30 * 60_000;
 /** A process that is alive this long after its last test has a leak. */
 const EXIT_LIMIT_MS = 60_000;
 
-/**
- * @param {string} folder has the compiled tests
- * @param {string[]} files this process runs all of them
- * @param {string[]} waiting it shares these with other processes
- */
-export async function runFiles(folder, files, waiting) {
+/** `folder` has the compiled tests. This process runs all `files`, and shares those that are `waiting` with other processes. */
+export async function runFiles(folder: string, files: string[], waiting: string[]) {
   const meter = startCpuMeter(process.pid);
   // The first file pays for the start of the process.
   let before = { cpuSeconds: 0, seconds: 0 };
-  const run = async (file) => {
+  const run = async (file: string) => {
     await runFile(folder, file);
     const now = { cpuSeconds: meter.seconds(), seconds: process.uptime() };
     recordCost(folder, {
@@ -48,14 +44,14 @@ function exitForLeak() {
  * A suite for each file, so that what it sets up before and after its tests is for them alone. Resolves when the suite
  * has ended, however it ends: Node runs suites in order, and so the empty one behind it.
  */
-function runFile(folder, file) {
+function runFile(folder: string, file: string) {
   const url = pathToFileURL(join(folder, file.replace(/ts$/, "mjs")));
   describe(file, { timeout: FILE_LIMIT_MS }, () => import(url.href));
   return new Promise((ended) => describe(END_OF_FILE, () => after(ended)));
 }
 
 /** The process that is first to make a file's folder runs the file. */
-function take(folder, file) {
+function take(folder: string, file: string) {
   try {
     mkdirSync(join(folder, `${file.replaceAll("/", "-")}.taken`));
     return true;

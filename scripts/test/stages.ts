@@ -2,7 +2,7 @@
 import { availableParallelism } from "node:os";
 import { dirname, join } from "node:path";
 import { root } from "../root.ts";
-import { writeQueue, writeRuns } from "./files.ts";
+import { type Test, writeQueue, writeRuns } from "./files.ts";
 
 const minute = 60_000;
 /** For a process and all that it tests, on a busy machine. Each file has a shorter limit. */
@@ -11,16 +11,25 @@ const CORES = availableParallelism();
 /** More processes than cores, because tests wait for sockets, programs and playback. */
 const JOBS = CORES + 2;
 /** Run through Node, not from node_modules/.bin: not every package marks its command as executable. */
-const packageCommand = (path) => [process.execPath, join(root, "node_modules", path)];
+const packageCommand = (path: string): CommandLine => [process.execPath, join(root, "node_modules", path)];
 
-/**
- * `takes`: the test files that are its own; a stage without them checks the whole tree, and counts as one.
- * `command(tests, folder, jobs)`: what to run; `folder` has the compiled tests, and `jobs` limits its processes.
- * `isParallel`: it runs at the same time as the stage before it.
- * `isOnline`: it uses the npm registry.
- * `isFull`: it runs with `--full`, or when it or one of its tests is named.
- */
-export const STAGES = [
+type CommandLine = [program: string, ...args: string[]];
+
+export interface Stage {
+  readonly name: string;
+  /** The test files that are its own. A stage without them checks the whole tree, and counts as one. */
+  readonly takes?: (file: string) => boolean;
+  /** `folder` has the compiled tests, and `jobs` limits its processes. */
+  readonly command: (tests: readonly Test[], folder: string, jobs?: number) => CommandLine;
+  /** It runs at the same time as the stage before it. */
+  readonly isParallel?: boolean;
+  /** It uses the npm registry. */
+  readonly isOnline?: boolean;
+  /** It runs with `--full`, or when it or one of its tests is named. */
+  readonly isFull?: boolean;
+}
+
+export const STAGES: readonly Stage[] = [
   { name: "build", command: () => [process.execPath, "scripts/build/build.ts", "--quiet"] },
   {
     name: "lint",
@@ -70,32 +79,30 @@ export const STAGES = [
  * Names a unit test's process. A folder such as test/sdk/client shares one with its subfolders, so that V8 optimises
  * their code once. The order is the same in every run, and so is the effect of a global that a test did not restore.
  */
-function processOf({ file }) {
+function processOf({ file }: Test) {
   return file.endsWith(".full.test.ts") ? file : dirname(file).split("/").slice(0, 3).join("/");
 }
 
-export function isBrowserTest(file) {
+export function isBrowserTest(file: string) {
   return file.startsWith("test/browser/");
 }
 
-function isPageTest(file) {
+function isPageTest(file: string) {
   return file.startsWith("test/e2e/");
 }
 
-function isInstallTest(file) {
+function isInstallTest(file: string) {
   return file.startsWith("test/install/");
 }
 
 /** The command that runs these scripts of files.ts, this many at a time. */
-export function nodeTest(runs, processes) {
+export function nodeTest(runs: readonly string[], processes: number): CommandLine {
   return [
     process.execPath,
     // Tests allocate many short-lived objects: simulations take an eighth less time with a larger young generation.
     "--max-semi-space-size=32",
     // Node reports its experimental mock timers with `console.error`, whose calls some tests count.
-    ...(process.allowedNodeEnvironmentFlags.has("--disable-warning")
-      ? ["--disable-warning=ExperimentalWarning"]
-      : ["--no-warnings"]),
+    "--disable-warning=ExperimentalWarning",
     "--test",
     `--test-concurrency=${processes}`,
     `--test-timeout=${LIMIT}`,

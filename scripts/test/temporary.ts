@@ -12,16 +12,12 @@ export function makeTemporaryFolder() {
   return folder;
 }
 
-/** @param {string} folder */
-export function removeFolder(folder) {
+export function removeFolder(folder: string) {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 }
 
-/**
- * Makes a folder, and returns the environment variables with which a test process writes to it.
- * @param {string} folder
- */
-export function writingTo(folder) {
+/** Makes a folder, and returns the environment variables with which a test process writes to it. */
+export function writingTo(folder: string) {
   mkdirSync(folder, { recursive: true });
   // `CACHE_DIRECTORY` is for the hashes of signaling servers that run as commands.
   return { TMPDIR: folder, CACHE_DIRECTORY: join(folder, "cache") };

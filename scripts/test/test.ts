@@ -6,9 +6,9 @@ import { ensureBuilt, ensureInstalled } from "../setup/ensure.ts";
 import { endAll, runChild } from "./child.ts";
 import { dearestFiles, timeColumns } from "./costs.ts";
 import { canMeasureCpu, startCpuMeter } from "./cpu-meter.ts";
-import { findTests } from "./files.ts";
+import { findTests, type Test } from "./files.ts";
 import { prepareTests } from "./prepare.ts";
-import { STAGES } from "./stages.ts";
+import { STAGES, type Stage } from "./stages.ts";
 import { makeTemporaryFolder, writingTo } from "./temporary.ts";
 import { watchTests } from "./watch.ts";
 
@@ -81,7 +81,7 @@ async function runAll() {
   finish("", totals.failed > 0 ? 1 : totals.notRun > 0 ? 3 : 0);
 }
 
-async function runStages(stages, tests) {
+async function runStages(stages: readonly Stage[], tests: readonly Test[] = []) {
   for (const group of parallelGroups(stages)) {
     await Promise.all(group.map((stage) => runStage(stage, tests)));
     // The handler above ends the program once everything is cleared away.
@@ -90,20 +90,20 @@ async function runStages(stages, tests) {
 }
 
 /** One list for each group of stages that run at the same time. */
-function parallelGroups(stages) {
-  const groups = [];
+function parallelGroups(stages: readonly Stage[]) {
+  const groups: Stage[][] = [];
   for (const stage of stages)
-    if (stage.isParallel && groups.length > 0) groups.at(-1).push(stage);
+    if (stage.isParallel && groups.length > 0) groups.at(-1)?.push(stage);
     else groups.push([stage]);
   return groups;
 }
 
-async function runStage(stage, tests) {
-  const own = stage.takes && tests.filter(({ file }) => stage.takes(file));
+async function runStage(stage: Stage, tests: readonly Test[]) {
+  const own = stage.takes && tests.filter(({ file }) => stage.takes?.(file));
   if (own?.length === 0) return;
   const stageStartedAt = performance.now();
   if (request.verbose) console.log(`${stage.name} …`);
-  const [program, ...args] = stage.command(own, compiled, request.jobs);
+  const [program, ...args] = stage.command(own ?? [], compiled, request.jobs);
   const { status, output, cpuSeconds } = await runChild({
     command: program,
     args,
@@ -125,12 +125,12 @@ async function runStage(stage, tests) {
   if (failed > 0) console.log(`\n${output.trimEnd()}\n`);
 }
 
-function countAsOne(status) {
+function countAsOne(status: number) {
   return { passed: status === 0 ? 1 : 0, failed: status === 0 ? 0 : 1, note: "" };
 }
 
 /** A stage that ended badly, or tested nothing, has failed whatever it printed. */
-function countsOf(status, output) {
+function countsOf(status: number, output: string) {
   const line = [...output.matchAll(/^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$/gm)].at(-1);
   const passed = Number(line?.[1] ?? 0);
   const failed = Number(line?.[2] ?? 0);
@@ -142,7 +142,7 @@ function countsOf(status, output) {
   };
 }
 
-function times(since, cpuSeconds) {
+function times(since: number, cpuSeconds: number) {
   return timeColumns((performance.now() - since) / 1000, cpuSeconds);
 }
 
@@ -173,7 +173,7 @@ function readArguments() {
 }
 
 /** Ends the program; prints the totals first if any test could have run. */
-function finish(message, code) {
+function finish(message: string, code: number): never {
   if (message) console.log(message);
   if (code !== 2 && message !== USAGE) {
     const notRun = totals.notRun === 0 ? "" : `, ${totals.notRun} skipped`;

@@ -27,7 +27,7 @@ const DEBOUNCE_MS = 100;
 export async function watchTests(args: string[]): Promise<never> {
   let child: ChildProcess;
   let exited: Promise<unknown>;
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"])
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.on(signal, async () => {
       if (!child.killed) child.kill(signal);
       await exited;
