@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { parse } from "jsonc-parser";
 import { fullTest } from "#test/support/full.ts";
 import { brokenRules } from "./rules.ts";
 import { readSourceTree } from "./source-tree.ts";
@@ -46,7 +47,7 @@ function onResolve({ path, kind }: { path: string; kind: string }) {
 
 test("what is pure is compiled without the DOM's and Node's types", () => {
   const config = JSON.parse(readFileSync(`${root}/packages/sdk/tsconfig.pure.json`, "utf8"));
-  assert.deepEqual(config.compilerOptions, { lib: ["ES2022"], types: [] });
+  assert.deepEqual(config.compilerOptions, { lib: ["ES2021", "ES2022.Error"], types: [] });
   assert.deepEqual(config.include, [
     "src/base",
     "src/protocol",
@@ -57,4 +58,10 @@ test("what is pure is compiled without the DOM's and Node's types", () => {
   ]);
   const stage = readFileSync(`${root}/scripts/typecheck.ts`, "utf8");
   assert.ok(stage.includes("packages/sdk/tsconfig.pure.json"));
+});
+
+test("what runs in browsers is compiled without the built-ins that Chromium 85 lacks", () => {
+  const config = parse(readFileSync(`${root}/tsconfig.pages.json`, "utf8"));
+  assert.deepEqual(config.compilerOptions.lib, ["ES2021", "ES2022.Error", "ES2022.Intl", "DOM"]);
+  assert.ok(readFileSync(`${root}/scripts/typecheck.ts`, "utf8").includes("tsconfig.pages.json"));
 });

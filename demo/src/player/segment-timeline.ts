@@ -54,7 +54,7 @@ export class SegmentTimeline {
   }
 
   get endSeconds(): number {
-    const last = this.#listed.at(-1);
+    const last = this.#listed[this.#listed.length - 1];
     return last ? last.startSeconds + last.durationSeconds : 0;
   }
 

@@ -83,7 +83,7 @@ export class Chart extends Component<ChartProps, { readonly pointedAt?: number |
     const axis = { stroke: css("--muted"), font: FONT, ticks: { show: false } };
     const span = (): uPlot.Range.MinMax => {
       const { times, now } = this.props;
-      const last = times.at(-1) ?? now;
+      const last = times[times.length - 1] ?? now;
       return [Math.min(times[0] ?? last, last - MIN_SPAN_MS), last];
     };
     return {
