@@ -5,9 +5,12 @@ import type { Environment } from "#sdk/client/environment.ts";
 import type { CheckedOptions } from "#sdk/client/options.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import type { PieceStore } from "#sdk/engine/ports.ts";
+import { LiveStore } from "#sdk/platform/store/live.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { OPEN_POLICY } from "#sdk/protocol/signaling/policy.ts";
+import { watchCacheLimits } from "#test/support/cache-limits.ts";
 import { openVirtualSite } from "#test/support/client/virtual-site.ts";
+import { TVS, useNavigator } from "#test/support/platform/user-agents.ts";
 import { memoryStorage } from "../../support/client/memory-storage.ts";
 import { bytesOf, liveManifestOf, manifestOf, PIECE_BYTES } from "../../support/client/sample.ts";
 import { bytesIn } from "../../support/client/site.ts";
@@ -164,6 +167,32 @@ test("a live stream is kept in memory only: what the page may keep for its next 
     stores.every(({ closed }) => closed),
     "and nothing is left open",
   );
+});
+
+test("live segments are kept for the playlist's window, or else for 30 s", async (t) => {
+  const { visit, publish } = await streaming(t);
+  await publish(0, 2);
+  const keepFor = t.mock.method(LiveStore.prototype, "keepFor");
+  const { rivulet } = await visit();
+  const keptMs = async (path: string, windowMs?: number) => {
+    await bytesIn(await rivulet.fetch(path, { playback: { dueInMs: 0, live: true, windowMs } }));
+    return keepFor.mock.calls.at(-1)?.arguments[0];
+  };
+  assert.deepEqual([await keptMs("/0.ts", 12_000), await keptMs("/1.ts")], [12_000, 30_000]);
+});
+
+test("unread pieces take at most 16 MiB and live segments 96 MiB, and half of that on a TV", async (t) => {
+  const { visit } = await streaming(t);
+  const limits = watchCacheLimits(t);
+  const limitsOfVisit = async () => {
+    const { rivulet } = await visit();
+    await bytesIn(await rivulet.fetch("/0.ts", NOW));
+    await rivulet.destroy();
+    return limits().map((bytes) => bytes / MIB);
+  };
+  assert.deepEqual(await limitsOfVisit(), [16, 96]);
+  useNavigator(t, { userAgent: TVS.lg });
+  assert.deepEqual(await limitsOfVisit(), [8, 48]);
 });
 
 test("a control visit does not wait for a manifest that lists its segment", async (t) => {

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { KIB } from "#sdk/base/bytes.ts";
+import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { GzipCache } from "#sdk/runtime/gzip-cache.ts";
+import { watchCacheLimits } from "#test/support/cache-limits.ts";
+import { TVS, useNavigator } from "#test/support/platform/user-agents.ts";
 import { bytesOf } from "../../support/client/sample.ts";
 import { compressibleBytes } from "../../support/compressible.ts";
 
@@ -27,4 +29,12 @@ test("a full cache evicts the least recently used chunk", async () => {
   await cache.get("c", CHUNK);
   assert.equal(await cache.get("a", CHUNK), a);
   assert.notEqual(await cache.get("b", CHUNK), b);
+});
+
+test("it holds 16 MiB, and 8 MiB on a TV", async (t) => {
+  const limits = watchCacheLimits(t);
+  await new GzipCache().get("a", CHUNK);
+  useNavigator(t, { userAgent: TVS.lg });
+  await new GzipCache().get("a", CHUNK);
+  assert.deepEqual(limits(), [8 * MIB, 16 * MIB]);
 });

@@ -7,6 +7,7 @@ import type { PieceStore } from "#sdk/engine/ports.ts";
 import { SEGMENT } from "#sdk/platform/store/indexeddb-records.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { LocalEngine } from "#sdk/runtime/running-engine.ts";
+import { watchCacheLimits } from "#test/support/cache-limits.ts";
 import { bytesOf, CONTENT, liveManifestOf, peerId, settled, sha256 } from "../../support/client/sample.ts";
 
 const SIZE = 1000;
@@ -43,6 +44,7 @@ async function started(t: TestContext, store: PieceStore, inMemory: number) {
     }
   };
   return {
+    content,
     add,
     play,
     offered: () => [0, 1, 2, 3, 4].filter((piece) => geometry.has(piece) && content.has(piece)),
@@ -93,4 +95,15 @@ test("the store learns what the page plays, also if it has that already, and not
   await add(0);
   await play(1, 2);
   assert.deepEqual(played, [spilled.key, loaded.key]);
+});
+
+test("stored segments take three quarters of `memoryBytes`: half for the latest, and a quarter for those read again", async (t) => {
+  const store = new MemoryStore({ quotaBytes: 100 * SIZE });
+  const { key, bytes } = await segment(0);
+  await store.put(key, bytes);
+  const { content, add } = await started(t, store, 4);
+  await add(0);
+  const limits = watchCacheLimits(t);
+  assert.deepEqual(await content.pieces.read(0), bytes);
+  assert.deepEqual(limits(), [2 * SIZE, 4 * SIZE, 100 * SIZE]);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
+import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 import { fullTest } from "#test/support/full.ts";
 import { MemorySink, MemorySource } from "../../../support/share/memory-disk.ts";
 import { inLab, problemsOf, someBytes } from "../../../support/share/share-lab.ts";
@@ -298,4 +299,18 @@ test("stored pieces are verified, not fetched, when their hashes arrive late", (
     await second.stop();
     t.mock.timers.reset();
     assert.equal(sender.progress.uploadedBytes, sentBefore);
+  }));
+
+test("a sender, and a receiver that seeds after it, each keep to `uploadBytesPerSecond`", (t) =>
+  inLab(async (lab) => {
+    useVirtualTime(t);
+    const limit = { uploadBytesPerSecond: SIZE / 5 };
+    const sender = await lab.send({ "video.bin": someBytes(SIZE) }, limit);
+    for (const source of ["sender", "receiver"]) {
+      const startedAt = performance.now();
+      await (await lab.receive(sender.token, limit)).done;
+      const tookMs = performance.now() - startedAt;
+      assert.ok(tookMs > 4000 && tookMs < 8000, `${tookMs} ms from the ${source}`);
+      await sender.stop();
+    }
   }));
