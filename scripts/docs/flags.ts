@@ -1,5 +1,4 @@
 import { COMMANDS } from "#sdk/cli/command-line.ts";
-import { NOTES, OTHER_FLAGS } from "#signaling/config/command.ts";
 import { AS_FLAG, hasSecretFile } from "#signaling/config/option-names.ts";
 import { OPTION_NAMES, type OptionName, rowOf } from "#signaling/config/options.ts";
 import { amount, code, item, sentence } from "./markdown.ts";
@@ -32,6 +31,19 @@ function flagsIn(usage: string): string[] {
     item(code(flag), withCode(sentence(help.replace(/\s+/g, " ")))),
   );
 }
+
+const NOTES =
+  "Separate list values with commas or spaces, or repeat the flag. Every option also has an environment " +
+  "variable, such as RIVULET_SIGNAL_MAX_ROOMS=500. Flags override variables, which override the config file. " +
+  "Pass secrets as files, since local users can read command lines. " +
+  "-p is short for --port, -c for --config, -h for --help, -V for --version.";
+
+const OTHER_FLAGS: readonly (readonly [flag: string, help: string])[] = [
+  ["--config FILE", "JSON with camelCase option names, comments allowed; also RIVULET_SIGNAL_CONFIG"],
+  ["--print-config", "print the effective options as JSON, without secrets, and exit"],
+  ["--version", "print the version"],
+  ["--help", "print the flags that the guides use"],
+];
 
 export function serverPage(): string[] {
   return [

@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import { RivuletError, second } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "./config/assemble.ts";
-import { helpText, printedConfig, readCommand } from "./config/command.ts";
+import { printedConfig, readCommand } from "./config/command.ts";
+import { HELP } from "./config/help.ts";
 import { type SignalingServer, startSignalingServer } from "./index.ts";
 
 const EXIT_USAGE = 2;
@@ -13,7 +14,7 @@ async function main(args: readonly string[]): Promise<number | undefined> {
   const command = readCommand({ args, env: process.env, readFile: (path) => readFileSync(path) });
   switch (command.type) {
     case "help":
-      print(helpText(process.stdout.columns));
+      print(HELP);
       return 0;
     case "version":
       print(JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")).version);

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DEFAULTS, signalingOptions } from "#signaling/config/assemble.ts";
-import { helpText } from "#signaling/config/command.ts";
-import { AS_FLAG } from "#signaling/config/option-names.ts";
 import { OPTION_NAMES, rowOf } from "#signaling/config/options.ts";
 import { complains } from "../../support/signaling/bad-option.ts";
 
@@ -17,15 +15,11 @@ test("without options the defaults hold: this machine only, every limit set, not
   }
 });
 
-test("every option is in one section of the help", () => {
+test("every option is in one section of the reference", () => {
   const headings = OPTION_NAMES.map((name) => rowOf(name).heading);
   assert.ok(headings[0], "the first option has a heading, and so all are below one");
   const given = headings.filter((heading) => heading !== undefined);
   assert.deepEqual([...new Set(given)], given);
-  const flags = helpText().match(/^ {2}--[\w-]+/gm) ?? [];
-  assert.equal(new Set(flags).size, flags.length);
-  for (const name of OPTION_NAMES)
-    assert.ok(flags.some((flag) => flag.replace("--no-", "--").trim() === AS_FLAG.spell({ name })));
 });
 
 test("an unknown option is refused with the nearest known name", () => {

@@ -1,25 +1,27 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DEFAULTS, signalingOptions } from "#signaling/config/assemble.ts";
-import { helpText, printedConfig, readCommand } from "#signaling/config/command.ts";
+import { printedConfig, readCommand } from "#signaling/config/command.ts";
 import { OPTION_NAMES, rowOf } from "#signaling/config/options.ts";
+import { read } from "#test/docs/pages.ts";
 import { complains } from "../../support/signaling/bad-option.ts";
 
 const command = (...args: string[]) =>
   readCommand({ args, env: {}, readFile: () => assert.fail("no file was named") });
 const run = (...args: string[]) => {
-  const read = command(...args);
-  assert.equal(read.type, "run");
-  return read.options;
+  const given = command(...args);
+  assert.equal(given.type, "run");
+  return given.options;
 };
 
-test("every option has a flag of its own name, or of a shorter one, and the help tells of it", () => {
+test("every option has a flag of its own name, or of a shorter one, and the reference has it", () => {
+  const reference = read("docs/reference/server.md");
   for (const name of OPTION_NAMES) {
     const row = rowOf(name);
     const shorter = name.replace("PerRoom", "").replace("Origins", "Origin");
     const own = name === "allowOrigins" || name === "maxMembersPerRoom" ? shorter : name;
     const flag = own.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-    assert.match(helpText(), new RegExp(`^  --(no-)?${flag} `, "m"));
+    assert.match(reference, new RegExp(`^- .--(no-)?${flag}[^\\w-]`, "m"));
     if (row.kind !== "number") continue;
     assert.deepEqual(run(`--${flag}`, String(row.max)), { ...DEFAULTS, [name]: row.max });
   }
@@ -82,22 +84,6 @@ test("the options are printed as a file would have them, without the secrets", (
   const { tokenSecret, ...others } = JSON.parse(text);
   assert.equal(tokenSecret, "(secret)");
   assert.deepEqual(signalingOptions(others), { ...DEFAULTS, maxRooms: 7 });
-});
-
-test("no line of the help is longer than a terminal may be wide, and none shows a default that is none", () => {
-  for (const line of helpText().split("\n")) {
-    assert.ok(line.length <= 132, line);
-    assert.ok(!line.includes("undefined"), line);
-  }
-});
-
-test("the help fits a terminal, and says the same in every width", () => {
-  const words = (text: string) => text.split(/\s+/).join(" ");
-  for (const columns of [80, 100]) {
-    const text = helpText(columns);
-    assert.equal(words(text), words(helpText()));
-    for (const line of text.split("\n")) assert.ok(line.length <= columns, line);
-  }
 });
 
 test("a bad flag is one line that names it", () => {

@@ -5,9 +5,9 @@ import { ifValid } from "../json/read.ts";
 import { readRedisUrl } from "./redis-url.ts";
 
 interface RowBase {
-  /** The line above this option and those that follow it in the help. */
+  /** The line above this option and those that follow it in the reference. */
   readonly heading?: string;
-  /** What the option is, in a few words for the help. */
+  /** What the option is, in a few words for the reference. */
   readonly help: string;
   /** The flag without its dashes, where it is not the option's name in kebab case. */
   readonly flag?: string;

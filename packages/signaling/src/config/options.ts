@@ -53,7 +53,7 @@ const urlPrefixes = {
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "fatal", "silent"] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** Every option, in the order of the help. Flags, variables, keys of the file, checks and defaults all come from here. */
+/** Every option, in the order of the reference. Flags, variables, keys of the file, checks and defaults all come from here. */
 const OPTION_TABLE = {
   /** TCP port to listen on; 0 picks a free one. */
   port: {

@@ -133,7 +133,7 @@ function isSwitch({ name }: Target): boolean {
 }
 
 /** What stands for the value in the help; empty for a switch. */
-export function placeholderOf({ name, isFile }: Target): string {
+function placeholderOf({ name, isFile }: Target): string {
   const row = rowOf(name);
   if (row.kind === "boolean") return "";
   return isFile ? "FILE" : row.placeholder;
