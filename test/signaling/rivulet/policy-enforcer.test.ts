@@ -157,10 +157,10 @@ test("a page that reconnects gets the next policy on its new connection, and one
 });
 
 for (const count of casesOf([2000, 100_000]))
-  test(`${count} pages are told gradually, all within half a minute, although the policy keeps changing`, () => {
+  test(`${count} pages are told gradually, all within 20 s, although the policy keeps changing`, () => {
     const stage = new PolicyStage();
     const pages = Array.from({ length: count }, () => stage.greeted("page"));
-    const steps = Array.from({ length: 30 }, (_, minViewers) => {
+    const steps = Array.from({ length: 20 }, (_, minViewers) => {
       stage.policies.setPolicies({ "*": { mode: "off", minViewers } });
       return stage.pass(second);
     }).flat();
