@@ -59,11 +59,15 @@ async function keyServer(t: TestContext) {
   return { state, url: `http://127.0.0.1:${port}/jwks.json` };
 }
 
-async function verifying(place: string, coolDownMs: number) {
+async function verifying(place: string, coolDownMs?: number) {
   const troubles: unknown[] = [];
   const verifier = await tokenVerifier(
     { tokenSecret: undefined, tokenJwks: place, tokenAudience: "rivulet" },
-    { epochNow: () => Date.now(), onKeysUnreachable: (cause) => troubles.push(cause), coolDownMs },
+    {
+      epochNow: () => Date.now(),
+      onKeysUnreachable: (cause) => troubles.push(cause),
+      ...(coolDownMs !== undefined && { coolDownMs }),
+    },
   );
   const codeOf = async (token: string) => {
     const result = await verifier.verify(token);
@@ -158,6 +162,25 @@ test("a key server that comes back is used again", async (t) => {
   assert.equal(await codeOf(await sign(issuer)), "token-unverifiable");
   Object.assign(state, { status: 200, keys: [issuer.jwk] });
   assert.equal(await codeOf(await sign(issuer)), "granted");
+});
+
+test("the key set is fetched again after ten minutes, and for an unknown key after ten seconds, each time", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  const { state, url } = await keyServer(t);
+  const known = await signer("known");
+  state.keys = [known.jwk];
+  const { codeOf } = await verifying(url);
+  const fetchesAfter = async (seconds: number, kid: string) => {
+    const before = state.asked;
+    t.mock.timers.tick(seconds * 1000);
+    await codeOf(await sign({ ...known, kid }));
+    return state.asked - before;
+  };
+  assert.equal(await fetchesAfter(0, "known"), 1);
+  for (const round of ["first", "second"]) {
+    assert.deepEqual([await fetchesAfter(599, "known"), await fetchesAfter(2, "known")], [0, 1], round);
+    assert.deepEqual([await fetchesAfter(9, "unknown"), await fetchesAfter(2, "unknown")], [0, 1], round);
+  }
 });
 
 test("during an outage the last key set is used for a day", async (t) => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { minute } from "#sdk/base/time.ts";
 import { scopeOf, whyBlocked } from "#sdk/cli/check/addresses.ts";
+import { checkCaching } from "#sdk/cli/check/caching.ts";
 import { checkCompression } from "#sdk/cli/check/files.ts";
 import { readPlaylist } from "#sdk/cli/check/first-segment.ts";
 import type { HttpRequest, HttpResponse } from "#sdk/cli/check/http-client.ts";
@@ -64,6 +65,18 @@ test("a response's lifetime comes from max-age, then Expires, then a tenth of it
   assert.equal(minutes({ expires: "0", "last-modified": at(0) }), 0);
   assert.equal(minutes({ "last-modified": at(0) }), 100);
   assert.equal(minutes({}), 0);
+});
+
+test("a manifest may be cached for 10 minutes, and a live one for 2 s", () => {
+  const setup = { url: new URL("https://www.example/"), site: {}, options: { manifest: "/rivulet.json" } };
+  const statusOf = (seconds: number, live?: object) => {
+    const response = { headers: new Headers({ "cache-control": `max-age=${seconds}` }) };
+    return checkCaching(setup as never, { response, index: { live } } as never, []).status;
+  };
+  assert.deepEqual(
+    [statusOf(600), statusOf(601), statusOf(2, {}), statusOf(3, {})],
+    ["ok", "warning", "ok", "warning"],
+  );
 });
 
 test("the first segment is found in live HLS, and in each of DASH's addressing modes", () => {

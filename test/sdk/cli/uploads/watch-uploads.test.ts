@@ -3,10 +3,12 @@ import { appendFileSync, closeSync, openSync, readFileSync, rmSync, writeFileSyn
 import { join } from "node:path";
 import { test } from "node:test";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
-import { QUIET_MS, UploadTracker } from "#sdk/cli/uploads/upload-tracker.ts";
+import { UploadTracker } from "#sdk/cli/uploads/upload-tracker.ts";
 import { listFiles } from "#sdk/platform/node/list-files.ts";
 import { startCommand } from "#test/support/cli/start-command.ts";
 import { plant, runCli } from "../../../support/cli/run-cli.ts";
+
+const QUIET_MS = 2000;
 
 async function completeIn(directory: string, tracker: UploadTracker, nowMs: number): Promise<string[]> {
   return tracker.complete((await listFiles({ directory })).files, nowMs).map(({ name }) => name);

@@ -70,3 +70,11 @@ test("a bandwidth that varies counts as higher than its mean", () => {
 test("what an earlier page measured gives way to what this one does", () => {
   assertNear(measured(100_000).flow(6000, 6000), 6000);
 });
+
+test("each steady measurement is trusted for 3 s", () => {
+  const trusted: number[] = [];
+  const capacity = new OriginCapacity(({ trustedMs }) => trusted.push(trustedMs));
+  capacity.begin(0, RESPONSE_MS);
+  for (let now = 10; now < 2000; now += 10) capacity.originSent(10_000, now);
+  assert.deepEqual(trusted.slice(-2), [3000, 3000]);
+});

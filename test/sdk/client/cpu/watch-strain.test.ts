@@ -63,6 +63,12 @@ for (const [name, scene, event, expected] of [
   ["an HD video with late timers is busy", {}, "timeupdate", ["busy"]],
   ["one that also waits is overloaded", {}, "waiting", ["overloaded"]],
   ["a small video is never judged", { video: { videoWidth: 960, videoHeight: 540 } }, "waiting", []],
+  [
+    "one with more pixels than 960×540 is",
+    { video: { videoWidth: 962, videoHeight: 540 } },
+    "waiting",
+    ["overloaded"],
+  ],
   ["a hidden page is never judged", { hidden: true }, "waiting", []],
   ["an offscreen video is never judged", { isIntersecting: false }, "waiting", []],
   ["a video without a buffer is never judged", { video: { buffered: { length: 0 } } }, "waiting", []],

@@ -44,6 +44,17 @@ test("a TV keeps half as much in memory", async (t) => {
   assert.equal((await hold(30, () => new Promise(() => undefined))).spills, 5);
 });
 
+test("memory holds 24 MiB, and 12 MiB on a TV", (t) => {
+  const heldMib = () => {
+    const held = new HeldSegments(() => undefined);
+    for (let number = 0; number < 30; number++) held.add(`${number}`, BODY.subarray(0, MIB), {});
+    return held.take().length;
+  };
+  assert.equal(heldMib(), 24);
+  useNavigator(t, { userAgent: TVS.samsung });
+  assert.equal(heldMib(), 12);
+});
+
 test("live segments are not spilled", async () => {
   assert.equal((await hold(4, stored, true)).spills, 0);
 });

@@ -4,9 +4,11 @@ import { test } from "node:test";
 import { parseContentId, parsePeerId } from "#sdk/base/ids.ts";
 import type { Connection, ConnectionEvents } from "#sdk/engine/ports.ts";
 import { makeProof } from "#sdk/platform/secure/handshake.ts";
+import { sleep } from "#sdk/platform/timers.ts";
 import { PROTOCOL_VERSION } from "#sdk/protocol/limits.ts";
 import { readShareMessage, type ShareMessage, writeShareMessage } from "#sdk/share/format/messages.ts";
 import { ShareConnection } from "#sdk/share/transfer/share-connection.ts";
+import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 const CONTENT = parseContentId("ab".repeat(32));
@@ -203,6 +205,18 @@ test("a peer that hangs up before its proof is not trusted; afterwards it has ju
   await waitFor(() => after.log.includes("open"));
   after.hangUp();
   assert.deepEqual(after.log, ["trusted", "open", "gone", "closed"]);
+});
+
+test("a peer without a proof occupies a connection for ten seconds", async (t) => {
+  useVirtualTime(t);
+  const { open, greet, log } = dialled();
+  open();
+  await sleep(9000);
+  greet();
+  await sleep(900);
+  assert.deepEqual(log, []);
+  await sleep(200);
+  assert.ok(log.includes("silent by us"), log.join());
 });
 
 test("peers that have exchanged descriptions and get no channel are unreachable", () => {

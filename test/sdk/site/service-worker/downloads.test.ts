@@ -1,6 +1,7 @@
 import "../../../support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { MIB } from "#sdk/base/bytes.ts";
 import { planResponse } from "#sdk/client/responses/response.ts";
 import type { FetchListed } from "#sdk/page/tabs/remote-fetch.ts";
 import { downloadSupport } from "#sdk/site/download-support.ts";
@@ -209,6 +210,17 @@ for (const [what, company, requests] of [
     assert.deepEqual([response.status, response.headers.get("location"), state()], [307, VIDEO, "declined"]);
     assert.equal(network.requests.length, requests);
     await waitFor(() => network.requests.every(({ cancelled }) => cancelled));
+  });
+
+for (const [sizeBytes, isTried] of [
+  [64 * MIB, true],
+  [64 * MIB + 1, false],
+] as const)
+  test(`Firefox ${isTried ? "tries" : "does not try"} peers for a file of ${sizeBytes} bytes`, async (t) => {
+    const { lead, click, network } = stage(t, FIREFOX, { sizeBytes });
+    lead("page", engine());
+    await click();
+    assert.equal(network.requests.length > 0, isTried);
   });
 
 test("in Firefox a download fails before the Service Worker is terminated, unless a page keeps that alive", async (t) => {

@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import { test } from "node:test";
 import { NAMED_SEGMENTS } from "#sdk/content/segment-query.ts";
 import { canonicalUrl, NO_RULES } from "#sdk/content/stream-urls.ts";
+import { checkAccess } from "#sdk/video/access/access-check.ts";
 import { TitleAccess } from "#sdk/video/access/title-access.ts";
 import { replaceFor } from "#test/support/client/replace-for.ts";
 import { useVirtualTime } from "#test/support/client/virtual-time.ts";
@@ -313,6 +314,17 @@ test("a check that hangs delays a stalled player by a second, and only once", as
     clock.now = performance.now();
   }
   assert.deepEqual(waits, [1000, 1]);
+});
+
+test("a check fails after 10 s without a response", async (t) => {
+  useVirtualTime(t);
+  const startedAt = performance.now();
+  const segment = { url: `${CDN}/film/seg-0.ts`, range: undefined };
+  const failure = await checkAccess(() => new Promise(() => undefined), segment, {
+    init: undefined,
+    listedBytes: SIZE,
+  });
+  assert.deepEqual([typeof failure, Math.round(performance.now() - startedAt)], ["string", 10_000]);
 });
 
 test("a small segment that nothing vouches for is left to the player", async () => {

@@ -175,6 +175,12 @@ test("a title that nobody has started lasts ten minutes, displaces no watched on
   assert.deepEqual(await open().offered(), [1, 2, 3, 4, 5, 6, 7].map(playlistOf));
 });
 
+test("a title is watched from its third segment", async (t) => {
+  const { open, watch } = openBrowser(t);
+  for (const count of [2, 3]) await watch(count, count);
+  assert.deepEqual(await open().offered(), [playlistOf(3)]);
+});
+
 test("a segment of each track, as Shaka Player loads of a live stream, lists nothing", async (t) => {
   const { play, storage } = openBrowser(t);
   await play(playlistOf("a"), [`${CDN}/a/v0/7.m4s`, `${CDN}/a/a0/7.m4s`], {

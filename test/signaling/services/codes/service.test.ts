@@ -48,20 +48,24 @@ test("a number takes one guess, and each end may send two messages", () => {
   ]);
 });
 
-test("a code expires, and its number goes to nobody else for another lifetime", () => {
-  const stage = new CodeStage();
-  const [sender, other] = [greet(stage, 1), greet(stage, 2)];
-  const number = open(stage, sender);
-  const claimAt = (now: number): string => {
-    stage.now = now;
-    stage.sweep();
-    return outcome(stage.send(other, { type: "code-open", number }));
-  };
-  stage.now = LIFETIME_MS;
-  assert.equal(guess(stage, other, number), `${other} unknown-code`);
-  assert.equal(claimAt(2 * LIFETIME_MS - 1), `${other} code-taken`);
-  assert.equal(claimAt(2 * LIFETIME_MS), `${other} code-opened`);
-});
+for (const [options, lifetimeMs] of [
+  [{}, LIFETIME_MS],
+  [{ codeLifetimeMs: 60_000 }, 60_000],
+] as const)
+  test(`a code expires after ${lifetimeMs} ms, and its number goes to nobody else for another lifetime`, () => {
+    const stage = new CodeStage(options);
+    const [sender, other] = [greet(stage, 1), greet(stage, 2)];
+    const number = open(stage, sender);
+    const claimAt = (now: number): string => {
+      stage.now = now;
+      stage.sweep();
+      return outcome(stage.send(other, { type: "code-open", number }));
+    };
+    stage.now = lifetimeMs;
+    assert.equal(guess(stage, other, number), `${other} unknown-code`);
+    assert.equal(claimAt(2 * lifetimeMs - 1), `${other} code-taken`);
+    assert.equal(claimAt(2 * lifetimeMs), `${other} code-opened`);
+  });
 
 test("a sender that reconnects gets its number back, even before its old connection has closed", () => {
   const stage = new CodeStage();

@@ -63,6 +63,8 @@ test("claimed savings cost no more than the byte budgets of an address and of al
   assert.equal(origin.downloads().length, 5);
   clock.pass(3_600_000);
   assert.deepEqual(Object.keys(await lie(5, "a")), ["/5.ts"]);
+  for (const n of [6, 7]) assert.deepEqual(Object.keys(await lie(n, "a")), [`/${n}.ts`]);
+  assert.equal(await lie(8, "a"), "429 too-many-bytes-from-address", "the second hour has the same budget");
 });
 
 test("a viewer whose own segment differs gets the hash that shows it, and no other", async (t) => {

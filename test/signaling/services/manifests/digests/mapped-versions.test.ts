@@ -33,16 +33,16 @@ const right = (name: string) => Object.values(rightHashes(name));
 const hasAll: Parameters<typeof packager>[1] = ({ pathname }, response) =>
   response.writeHead(200, { "content-length": 5000 }).end(segmentBytes(pathname.replace(/.*\//, "")));
 
-test("a live segment that reaches the folder late is waited for, and the folder is reported as late", async (t) => {
+test("a live segment that reaches the folder up to 1.5 s late is waited for, and the folder is reported as late", async (t) => {
   const { ask, wait, write, requests, problems, clock } = await stage(t, hasAll);
   const asked = Promise.all([ask("0.ts", "a"), ask("0.ts", "b")]);
-  await wait(400);
+  await wait(1400);
   await waitFor(() => clock.nextInMs <= 50);
   assert.deepEqual(requests, []);
   write("0.ts");
   clock.pass(50);
   assert.deepEqual(await asked, [right("0.ts"), right("0.ts")]);
-  assert.match(problems(), /^the folder of --origin-map is late.* 450 ms[^\n]*$/);
+  assert.match(problems(), /^the folder of --origin-map is late.* 1450 ms[^\n]*$/);
 });
 
 test("a copy that is shorter than the CDN's is listed once it is complete", async (t) => {

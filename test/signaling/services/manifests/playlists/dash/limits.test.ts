@@ -74,6 +74,18 @@ test("Representations beyond manifestMaxRenditions are left out and reported, su
   assert.match(warnings.join(), /manifestMaxRenditions.*"text\/en"/);
 });
 
+test("a VOD rendition has up to 50,000 segments or 100 indexes, and an MPD up to 5,000 Representations", async (t) => {
+  const { refusal } = await readerStage(t);
+  const codeOf = async (content: string) => (await refusal("/a.mpd", mpd(content, ""))).replace(/:.*/s, "");
+  const segments = (count: number) => period(NUMBERED, `duration="PT${2 * count}S"`);
+  assert.equal(await codeOf(segments(50_000)), "accepted");
+  assert.equal(await codeOf(segments(50_001)), "too-many-segments");
+  const indexed = period('<BaseURL>none.mp4</BaseURL><SegmentBase indexRange="0-9"/>', 'duration="PT1S"');
+  assert.equal(await codeOf(indexed.repeat(101)), "too-many-segments");
+  const representations = segments(1).replace("<Representation", `${"<Representation/>".repeat(5000)}$&`);
+  assert.equal(await codeOf(representations), "resource-too-large");
+});
+
 test("a damaged index gives no segments or valid ranges, and never throws", async () => {
   const after = (hex: string) =>
     fc.uint8Array({ maxLength: 80 }).map((rest) => Buffer.concat([Buffer.from(hex, "hex"), rest]));
