@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { VERSION } from "#sdk/base/version.ts";
-import type { GivenOptions } from "#sdk/client/options.ts";
 import { PageSwarms } from "#sdk/page/presence/page-swarms.ts";
 import { openSpill } from "#sdk/page/presence/spill.ts";
 import { RecordStore } from "#sdk/platform/store/record-store.ts";
@@ -13,7 +12,7 @@ const SEGMENT = {
   url: "https://cdn.example/film/1.ts",
   sizeBytes: BODY.length,
   loadedAt: 0,
-  details: { playback: { dueInMs: 0 }, headers: new Headers() },
+  details: { playback: { dueInMs: 0 }, headers: [] },
 };
 
 test("a lone viewer's segments are stored within the device's quota, or the site's", async (t) => {
@@ -22,7 +21,7 @@ test("a lone viewer's segments are stored within the device's quota, or the site
     quotaBytes = this.allowedBytes;
     throw new Error("No IndexedDB");
   });
-  const quotaMibOf = async (given: Partial<GivenOptions>) => {
+  const quotaMibOf = async (given: { quotaBytes?: number }) => {
     const options = { signal: "wss://signal.example", ...given };
     const visit = { version: VERSION, options, page: new AbortController() };
     await assert.rejects(openSpill(visit, new PageSwarms(options, () => {}))(SEGMENT, BODY), /No IndexedDB/);

@@ -214,7 +214,7 @@ test("a peer without a proof occupies a connection for ten seconds", async (t) =
   await sleep(9000);
   greet();
   await sleep(900);
-  assert.deepEqual(log, []);
+  assert.equal(log.length, 0);
   await sleep(200);
   assert.ok(log.includes("silent by us"), log.join());
 });
