@@ -1,4 +1,5 @@
 import { mkdtemp, rm } from "node:fs/promises";
+import type { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Browser, type BrowserContext, launch } from "puppeteer-core";
@@ -23,9 +24,6 @@ export const FAKE_DEVICES = [
 /** Pages are drawn without an emulated GPU, which costs a sixth of a short visit's CPU time. They have no WebGL. */
 export const WITHOUT_GPU = ["--disable-gpu", "--disable-software-rasterizer"];
 
-/** How long an unused shared browser stays open, ms. */
-const KEPT_MS = 300;
-
 export interface ChromiumOptions {
   /** Added to the arguments that keep the browser quiet. */
   readonly args?: readonly string[];
@@ -35,6 +33,8 @@ export interface ChromiumOptions {
   readonly profile?: string;
   /** False: pages do not report their requests, which costs their main thread time for each part of a body. */
   readonly networkEnabled?: boolean;
+  /** The DevTools protocol uses pipes in place of a WebSocket. */
+  readonly pipe?: boolean;
 }
 
 export interface Chromium {
@@ -49,6 +49,7 @@ export async function launchChromium({
   headless = "shell",
   profile: given,
   networkEnabled = true,
+  pipe = false,
 }: ChromiumOptions = {}): Promise<Chromium> {
   const profile = given ?? (await mkdtemp(join(tmpdir(), "rivulet-chromium-")));
   const browser = await launch({
@@ -56,6 +57,7 @@ export async function launchChromium({
     headless,
     userDataDir: profile,
     networkEnabled,
+    pipe,
     args: [...CHROMIUM_ARGS, ...args],
   });
   return {
@@ -67,31 +69,79 @@ export async function launchChromium({
   };
 }
 
-let shared: Promise<Chromium> | undefined;
-let users = 0;
+/** A browser that stays for a process's next test, because a start costs as much CPU time as a short visit. */
+class SharedChromium {
+  #users = 0;
+  /** The default context outlives its pages, so no later test may get it. */
+  #isProfileUsed = false;
+  #isEnded = false;
+  readonly #chromium: Promise<Chromium>;
 
-/**
- * One browser for all who want one at the same time or right after each other, with `IN_PARALLEL`. Visitors are to have a
- * context each, whose cache and storage are theirs alone. `close` closes the contexts that `contexts` has by then, and the
- * browser when nobody else wants it.
- */
-export async function shareChromium(contexts: Iterable<BrowserContext>): Promise<Chromium> {
-  shared ??= launchChromium({ args: [...IN_PARALLEL, ...WITHOUT_GPU] });
-  users++;
-  const { browser } = await shared;
-  return {
-    browser,
-    close: async () => {
-      await Promise.all(Array.from(contexts, (context) => (context.closed ? undefined : context.close())));
-      users--;
-      setTimeout(closeUnused, KEPT_MS);
-    },
+  constructor(networkEnabled: boolean) {
+    const args = [...IN_PARALLEL, ...WITHOUT_GPU];
+    this.#chromium = launchChromium({ args, networkEnabled, pipe: true }).then((chromium) => {
+      const { browser } = chromium;
+      browser.defaultBrowserContext().on("targetcreated", () => {
+        this.#isProfileUsed = true;
+      });
+      browser.on("disconnected", () => {
+        this.#isEnded = true;
+      });
+      process.once("beforeExit", this.#end);
+      return chromium;
+    });
+  }
+
+  get isEnded(): boolean {
+    return this.#isEnded;
+  }
+
+  async use(contexts: Iterable<BrowserContext>): Promise<Chromium> {
+    this.#users++;
+    const { browser } = await this.#chromium;
+    keepProcessAlive(browser, true);
+    let isUsing = true;
+    return {
+      browser,
+      close: async () => {
+        await Promise.all(Array.from(contexts, (context) => (context.closed ? undefined : context.close())));
+        if (!isUsing) return;
+        isUsing = false;
+        if (--this.#users > 0) return;
+        if (this.#isProfileUsed || browser.browserContexts().length > 1) await this.#end();
+        else keepProcessAlive(browser, false);
+      },
+    };
+  }
+
+  readonly #end = async (): Promise<void> => {
+    this.#isEnded = true;
+    process.off("beforeExit", this.#end);
+    const { browser, close } = await this.#chromium;
+    keepProcessAlive(browser, true);
+    await close();
   };
 }
 
-async function closeUnused(): Promise<void> {
-  if (users > 0 || !shared) return;
-  const unused = shared;
-  shared = undefined;
-  await (await unused).close();
+function keepProcessAlive(browser: Browser, isAlive: boolean): void {
+  const child = browser.process();
+  const pipes = (child?.stdio ?? []) as readonly (Socket | null)[];
+  for (const handle of [child, ...pipes]) handle?.[isAlive ? "ref" : "unref"]();
+}
+
+/** By `networkEnabled`. */
+const shared = new Map<boolean, SharedChromium>();
+
+/**
+ * One browser for all tests of a process, with `IN_PARALLEL`. Visitors are to have a context each, whose cache and storage are
+ * theirs alone. `close` closes the contexts that `contexts` has by then.
+ */
+export function shareChromium(
+  contexts: Iterable<BrowserContext>,
+  { networkEnabled = true }: Pick<ChromiumOptions, "networkEnabled"> = {},
+): Promise<Chromium> {
+  const kept = shared.get(networkEnabled);
+  const chromium = kept && !kept.isEnded ? kept : new SharedChromium(networkEnabled);
+  shared.set(networkEnabled, chromium);
+  return chromium.use(contexts);
 }

@@ -6,7 +6,9 @@ export interface WaitOptions<Seen> {
   readonly otherwise?: string;
 }
 
-const LONGEST_PAUSE_MS = 50;
+const USUAL_PAUSE_MS = 50;
+/** A look into a page costs 3 ms of CPU time, so a long wait pauses for an eighth of its length, up to this. */
+const LONGEST_PAUSE_MS = 200;
 
 /**
  * Polls until the condition holds, and returns the value. After `seconds` it fails with the last value; only the
@@ -17,7 +19,7 @@ export async function waitFor<Seen>(
   { until = Boolean, seconds = 20, otherwise = `Not true: ${look}` }: WaitOptions<Seen> = {},
 ): Promise<Seen> {
   let pausedMs = 0;
-  for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+  for (let pauseMs = 5; ; pauseMs = nextPauseMs(pauseMs, pausedMs)) {
     const seen = await look();
     if (until(seen)) return seen;
     if (pausedMs >= seconds * 1000)
@@ -25,4 +27,9 @@ export async function waitFor<Seen>(
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
     pausedMs += pauseMs;
   }
+}
+
+function nextPauseMs(lastMs: number, pausedMs: number): number {
+  const usualMs = Math.min(2 * lastMs, USUAL_PAUSE_MS);
+  return Math.max(usualMs, Math.min(pausedMs / 8, LONGEST_PAUSE_MS));
 }

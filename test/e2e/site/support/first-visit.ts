@@ -56,7 +56,10 @@ export const ALLOW_ORIGIN = { "Access-Control-Allow-Origin": "*" };
 /** Firefox logs this whenever a player cancels a Service Worker's response. */
 const CANCELLED = /^Error: Failed to load ‘’. A ServiceWorker intercepted/;
 
-/** A build after `rivulet prepare`. Each `NAME.html` is also served as it was built, as `NAME.plain.html`. */
+/**
+ * A build after `rivulet prepare`. Each `NAME.html` is also served as it was built, as `NAME.plain.html`.
+ * Its pages emit no `request` events: read the origin's log.
+ */
 export async function openPreparedSite(
   t: TestContext,
   files: Readonly<Record<string, string | Uint8Array>>,
@@ -76,7 +79,7 @@ export async function openPreparedSite(
   const origin = await startHost({ ...(hasCdn && { cors: false, headers: ALLOW_ORIGIN }), ...options });
   const pageHost = hasCdn ? await startHost({ headers: pageHeaders }) : origin;
   const contexts = new Set<BrowserContext>();
-  const chromium = await shareChromium(contexts);
+  const chromium = await shareChromium(contexts, { networkEnabled: false });
   t.after(async () => {
     await chromium.close();
     await Promise.all([origin.close(), hasCdn && pageHost.close(), signaling.close()]);
