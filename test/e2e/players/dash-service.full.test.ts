@@ -104,15 +104,10 @@ async function assertShared(t: TestContext, name: keyof typeof ON_DEMAND, one: W
   await untilReceived(second);
 }
 
-/** dash.js meets numbers, times, a list and an index; Shaka Player files and ranges. The service's own tests have every packaging. */
+/** dash.js meets numbers, a list and an index; Shaka Player times and ranges. The service's own tests have every packaging. */
 const PACKAGINGS = {
-  dash: [
-    "ffmpeg's $Number$ with a duration",
-    "Shaka Packager's $Time$",
-    "ffmpeg's SegmentList of ranges",
-    "Shaka Packager's WebM",
-  ],
-  shaka: ["ffmpeg's SegmentList of files", "Shaka Packager's SegmentBase, with HLS"],
+  dash: ["ffmpeg's $Number$ with a duration", "ffmpeg's SegmentList of ranges", "Shaka Packager's WebM"],
+  shaka: ["Shaka Packager's $Time$", "Shaka Packager's SegmentBase, with HLS"],
 } as const;
 
 for (const player of ["dash", "shaka"] as const)

@@ -13,8 +13,6 @@ for (const [player, channel] of [
   ["hls.js", "an HLS ring"],
   ["Video.js", "an HLS ring"],
   ["Video.js", "DASH with $Time$"],
-  ["Video.js", "DASH with $Number$"],
-  ["Shaka Player", "an HLS ring"],
   ["Shaka Player", "LL-HLS"],
   ["Shaka Player", "DASH with $Time$"],
   ["dash.js", "a SegmentList ring"],

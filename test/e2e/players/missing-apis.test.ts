@@ -1,55 +1,66 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { casesOf } from "#test/support/full.ts";
-import { openPages, PAGES } from "./support/missing-apis.ts";
+import { openPage, PAGES, type PageKind } from "./support/missing-apis.ts";
 
-/** What Rivulet uses of the APIs that came after Chromium 53, and those that a browser's maker or user can turn off. */
-const APIS = [
-  // The constructor fails, and the engine while it runs.
-  "AbortController",
-  "queueMicrotask",
+// What Rivulet uses of the APIs that came after Chromium 53, and those that a browser's maker or user can turn off.
+
+/** The engine fails while it runs, and the constructor does. Each way into Rivulet must survive both. */
+const ON_EVERY_PAGE = ["queueMicrotask", "AbortController"];
+
+/** Rivulet looks for each of these and runs on without it, so none hides the use of another. */
+const OPTIONAL = [
+  "CompressionStream",
+  "HTMLVideoElement.getVideoPlaybackQuality",
+  "HTMLVideoElement.requestVideoFrameCallback",
+  "Navigator.connection",
+  "Navigator.getBattery",
+  "Navigator.storage",
+  "requestIdleCallback",
+];
+
+const FOR_BOTH = ["Crypto.subtle", "indexedDB", "RTCPeerConnection", "WeakRef", "WritableStream"];
+
+/** Also those of the engine, which both pages run. */
+const FOR_VIDEO = [
   "Array.flat",
   "Array.flatMap",
   "BigInt",
-  "Blob.arrayBuffer",
   "BroadcastChannel",
-  "CompressionStream",
-  "Crypto.subtle",
-  "FinalizationRegistry",
   "globalThis",
-  "HTMLVideoElement.getVideoPlaybackQuality",
-  "HTMLVideoElement.requestVideoFrameCallback",
   "IDBTransaction.commit",
-  "indexedDB",
   "localStorage",
-  "Navigator.connection",
-  "Navigator.getBattery",
   "Navigator.locks",
-  "Navigator.serviceWorker",
-  "Navigator.storage",
   "Object.fromEntries",
-  "Object.getOwnPropertyDescriptors",
   "PerformanceObserver",
   "PerformanceObserver.takeRecords",
   "Promise.allSettled",
   "Promise.finally",
   "reportError",
-  "requestIdleCallback",
-  "RTCPeerConnection",
   "RTCPeerConnection.createDataChannel",
   "String.matchAll",
   "String.padStart",
   "String.replaceAll",
-  "WeakRef",
   "WebSocket",
-  "WritableStream",
 ];
 
-test("whichever API is missing, the page gets its video or its file, and no exception", async (t) => {
-  const kinds = casesOf(PAGES, 2);
-  const visitWithout = await openPages(t, kinds);
-  for (const api of casesOf(APIS, 2))
-    await t.test(`without ${api}`, async () => {
-      for (const kind of kinds) assert.deepEqual(await visitWithout(api, kind), [], kind);
-    });
-});
+const FOR_FILES = [
+  "Blob.arrayBuffer",
+  "FinalizationRegistry",
+  "Navigator.serviceWorker",
+  "Object.getOwnPropertyDescriptors",
+];
+
+const each = (apis: readonly string[]) => apis.map((api) => [api]);
+
+const FURTHER: Partial<Record<PageKind, readonly string[][]>> = {
+  tags: [OPTIONAL, ...each([...FOR_BOTH, ...FOR_VIDEO])],
+  "prepared site": [OPTIONAL, ...each([...FOR_BOTH, ...FOR_FILES])],
+};
+
+for (const kind of casesOf(PAGES))
+  test(`${kind}: whichever API is missing, the page gets its video or its file, and no exception`, async (t) => {
+    const visitWithout = await openPage(t, kind);
+    for (const apis of casesOf([...each(ON_EVERY_PAGE), ...(FURTHER[kind] ?? [])]))
+      await t.test(`without ${apis.join(", ")}`, async () => assert.deepEqual(await visitWithout(apis), []));
+  });

@@ -14,22 +14,26 @@ import { root } from "../../../scripts/root.ts";
 import { openAppStage } from "./support/app-stage.ts";
 import { exampleOf, openCdnStage, PEERS_MODULE, watch } from "./support/cdn-stage.ts";
 
-const FAILURES: Readonly<Record<string, (site: TestOrigin, path: string) => unknown>> = {
-  "do not parse": (site, path) => site.files.set(path, Buffer.from("a ?!= b")),
-  "are blocked": (site, path) => site.faults.set(path, { down: true }),
+const block = (site: TestOrigin, paths: readonly string[]) => {
+  for (const path of paths) site.faults.set(path, { down: true });
 };
 
-/** Breaks these scripts in each way in turn. */
-async function withEachFailure(
+const garble = (site: TestOrigin, paths: readonly string[]) => {
+  for (const path of paths) site.files.set(path, Buffer.from("a ?!= b"));
+};
+
+/** Either way, none of a script runs, and an import rejects. Only a page that listens for errors can tell the two apart. */
+async function withFailures(
   t: TestContext,
-  site: TestOrigin,
-  paths: readonly string[],
+  { site, paths, inBothWays }: { site: TestOrigin; paths: readonly string[]; inBothWays: boolean },
   check: () => Promise<void>,
 ): Promise<void> {
-  for (const [name, fail] of Object.entries(FAILURES)) {
-    for (const path of paths) fail(site, path);
-    await t.test(`if Rivulet's scripts ${name}`, check);
+  if (inBothWays) {
+    garble(site, paths);
+    await t.test("if Rivulet's scripts do not parse", check);
   }
+  block(site, paths);
+  await t.test("if Rivulet's scripts are blocked", check);
 }
 
 /** Uncaught errors, other than those of the broken scripts themselves. */
@@ -142,21 +146,25 @@ const mounts = Object.fromEntries([
   ...["hls.js", "video.js"].map((name) => [`/${name}/`, join(root, "node_modules", name)]),
 ]);
 
-for (const { name, code, works = playerOf(name) } of TAG_PAGES)
+for (const [at, { name, code, works = playerOf(name) }] of TAG_PAGES.entries())
   test(`${name} works without the tags`, async (t) => {
     const stage = await openCdnStage(t, { mounts });
     const embed = stage.local(staged(exampleOf("Script embeds", "js", "docs/embeds.md")));
     for (const [path, bytes] of Object.entries({ ...FILES, "/embed.js": Buffer.from(embed) }))
       stage.site.files.set(path, bytes);
-    await withEachFailure(t, stage.site, SCRIPTS, async () => {
-      const viewer = await stage.visit(staged(code));
-      assert.equal(await viewer.page.evaluate("typeof Rivulet + typeof rivuletHls"), "undefinedundefined");
-      // It loads nothing before a click on its poster.
-      if (name.endsWith("Clappr")) await viewer.page.locator(".player-poster").click();
-      await works(viewer);
-      assert.deepEqual(errorsOf(viewer), []);
-      await viewer.close();
-    });
+    await withFailures(
+      t,
+      { site: stage.site, paths: SCRIPTS, inBothWays: at === 0 || code.includes(FALLBACK) },
+      async () => {
+        const viewer = await stage.visit(staged(code));
+        assert.equal(await viewer.page.evaluate("typeof Rivulet + typeof rivuletHls"), "undefinedundefined");
+        // It loads nothing before a click on its poster.
+        if (name.endsWith("Clappr")) await viewer.page.locator(".player-poster").click();
+        await works(viewer);
+        assert.deepEqual(errorsOf(viewer), []);
+        await viewer.close();
+      },
+    );
   });
 
 const APPS: readonly Pick<Recipe, "name" | "code">[] = [
@@ -178,7 +186,7 @@ function lazyChunksOf(dist: string): string[] {
     .filter((path) => !page.includes(path) && /rivulet/i.test(readFileSync(join(dist, path), "utf8")));
 }
 
-for (const { name, code } of APPS)
+for (const [at, { name, code }] of APPS.entries())
   test(`${name} plays without the chunks that Rivulet loads for a peer`, async (t) => {
     const stage = await openAppStage(t);
     const files = {
@@ -197,7 +205,7 @@ for (const { name, code } of APPS)
     await play(await stage.open(`${site.url}/index.html`));
 
     const chunks = lazyChunksOf(dist);
-    await withEachFailure(t, site, chunks, async () => {
+    await withFailures(t, { site, paths: chunks, inBothWays: at === 0 }, async () => {
       const viewer = await stage.open(`${site.url}/index.html`);
       const requested = () =>
         viewer.page.evaluate(() =>

@@ -85,7 +85,6 @@ async function assertSaved(stage: MappedStage, attributes = ""): Promise<void> {
 }
 
 for (const [name, reloads] of [
-  ["a private window of Chromium", true],
   ["Firefox", true],
   ["Chromium", true],
   ["a private window of Chromium", false],

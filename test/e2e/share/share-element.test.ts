@@ -62,7 +62,7 @@ test("a receiver sees name and size, declines, then accepts, and gets the file u
   assert.deepEqual([...sender.errors, ...errors], []);
 });
 
-test("once the sender has left, the browser's copy opens only with its password", async (t) => {
+fullTest("once the sender has left, the browser's copy opens only with its password", async (t) => {
   const { url } = await site(t);
   const sender = await visit(t, url);
   const link = await sender.page.evaluate(`import("/sdk/share.js").then(async ({ share }) => {
@@ -86,7 +86,7 @@ test("once the sender has left, the browser's copy opens only with its password"
   assert.deepEqual(errors, []);
 });
 
-test("forget() discards received shares: a closed one, and one that another tab has open", async (t) => {
+fullTest("forget() discards received shares: a closed one, and one that another tab has open", async (t) => {
   const { url } = await site(t);
   const { page, errors } = await visit(t, url);
   const stored = `(async () => {

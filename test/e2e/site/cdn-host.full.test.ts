@@ -39,7 +39,7 @@ interface Obstacle {
   readonly arrange?: (site: Site, t: TestContext) => void;
 }
 
-const OBSTACLES: Record<string, Obstacle> = {
+const OBSTACLES: Record<"sends no CORS header" | "redirects", Obstacle> = {
   "sends no CORS header": { cause: "no-cors", options: { headers: {} } },
   redirects: {
     cause: "file-redirected",
@@ -50,30 +50,32 @@ const OBSTACLES: Record<string, Obstacle> = {
   },
 };
 
-for (const browser of ["Chromium", "Firefox"])
-  for (const [what, { cause, options, arrange }] of Object.entries(OBSTACLES))
-    test(`${browser}: a video plays by its own requests, after one probe, if its CDN ${what}`, async (t) => {
-      const files = {
-        "index.html": HEAD + PLAYER,
-        "empty.html": HEAD,
-        [FILM.slice(1)]: mediaOf(t, "front.mp4"),
-      };
-      const own = browser === "Firefox" ? await firefox() : undefined;
-      const site = await openPreparedSite(t, files, { hasCdn: true, browser: own, ...options });
-      await site.holder([FILM]);
-      arrange?.(site, t);
-      site.origin.log.reset();
-      const page = await site.visit("/index.html");
-      assert.equal(typeof (await seenBy(page)), "number");
-      const added = site.origin.log
-        .requests()
-        .filter(({ headers }) => headers["sec-fetch-mode"] !== "no-cors");
-      assert.deepEqual(
-        added.map(({ bytes }) => bytes <= 2),
-        [true],
-      );
-      await said(site, page, cause);
-    });
+for (const [browser, what] of [
+  ["Chromium", "sends no CORS header"],
+  ["Chromium", "redirects"],
+  ["Firefox", "sends no CORS header"],
+] as const)
+  test(`${browser}: a video plays by its own requests, after one probe, if its CDN ${what}`, async (t) => {
+    const { cause, options, arrange } = OBSTACLES[what];
+    const files = {
+      "index.html": HEAD + PLAYER,
+      "empty.html": HEAD,
+      [FILM.slice(1)]: mediaOf(t, "front.mp4"),
+    };
+    const own = browser === "Firefox" ? await firefox() : undefined;
+    const site = await openPreparedSite(t, files, { hasCdn: true, browser: own, ...options });
+    await site.holder([FILM]);
+    arrange?.(site, t);
+    site.origin.log.reset();
+    const page = await site.visit("/index.html");
+    assert.equal(typeof (await seenBy(page)), "number");
+    const added = site.origin.log.requests().filter(({ headers }) => headers["sec-fetch-mode"] !== "no-cors");
+    assert.deepEqual(
+      added.map(({ bytes }) => bytes <= 2),
+      [true],
+    );
+    await said(site, page, cause);
+  });
 
 test("a video that differs from the manifest plays from its CDN, although a peer has the listed one", async (t) => {
   const files = { "index.html": HEAD + PLAYER, "empty.html": HEAD, [FILM.slice(1)]: mediaOf(t, "front.mp4") };
@@ -172,32 +174,31 @@ for (const browser of ["Chromium", "Firefox"])
     assert.equal(typeof (await seenBy(await site.visit("/index.html", first.browserContext()))), "number");
   });
 
-for (const browser of ["Chromium", "Firefox"])
-  test(`${browser}: the next page's module on a CDN is prefetched from a peer, and only probed`, async (t) => {
-    const site = await openPreparedSite(
-      t,
-      {
-        "empty.html": HEAD,
-        "index.html": `${HEAD}<script type="module" src="CDN/both.js"></script><a href="/next.html">Next</a>`,
-        "both.js": `// ${"y".repeat(20_000)}`,
-        "next.html": `${HEAD}<script type="module" src="CDN/both.js"></script><script type="module" src="CDN/app.js"></script>`,
-        "app.js": MODULE,
-      },
-      { hasCdn: true, browser: browser === "Firefox" ? await firefox() : undefined, compress: true },
-    );
-    await site.holder(["/app.js", "/both.js"]);
-    const page = await site.visit("/index.html");
-    await waitFor(() => page.evaluate("window.Rivulet?.current?.stats.prefetchedBytes >= 20000"));
-    await waitFor(() => page.evaluate("Rivulet.controlled"));
-    site.setPace("/app.js", (request) => (isValidation(request) ? undefined : HELD));
-    assert.equal(await seenBy(await site.visit("/next.html", page.browserContext())), 20_000);
-    // The HTTP cache has what the first page has loaded.
-    assert.deepEqual(site.origin.log.requests("/both.js"), []);
-    assert.deepEqual(
-      site.origin.log.requests("/app.js").map(({ bytes }) => bytes),
-      [1],
-    );
-  });
+test("the next page's module on a CDN is prefetched from a peer, and only probed", async (t) => {
+  const site = await openPreparedSite(
+    t,
+    {
+      "empty.html": HEAD,
+      "index.html": `${HEAD}<script type="module" src="CDN/both.js"></script><a href="/next.html">Next</a>`,
+      "both.js": `// ${"y".repeat(20_000)}`,
+      "next.html": `${HEAD}<script type="module" src="CDN/both.js"></script><script type="module" src="CDN/app.js"></script>`,
+      "app.js": MODULE,
+    },
+    { hasCdn: true, compress: true },
+  );
+  await site.holder(["/app.js", "/both.js"]);
+  const page = await site.visit("/index.html");
+  await waitFor(() => page.evaluate("window.Rivulet?.current?.stats.prefetchedBytes >= 20000"));
+  await waitFor(() => page.evaluate("Rivulet.controlled"));
+  site.setPace("/app.js", (request) => (isValidation(request) ? undefined : HELD));
+  assert.equal(await seenBy(await site.visit("/next.html", page.browserContext())), 20_000);
+  // The HTTP cache has what the first page has loaded.
+  assert.deepEqual(site.origin.log.requests("/both.js"), []);
+  assert.deepEqual(
+    site.origin.log.requests("/app.js").map(({ bytes }) => bytes),
+    [1],
+  );
+});
 
 const STREAMING = `${HEAD}<script>
   fetch("CDN/model.bin").then(async ({ body }) => {

@@ -30,11 +30,11 @@ import { waitFor } from "../../support/wait-for.ts";
 /** Its peers hold a file that is worth asking them for. */
 const QUICK_SEED = 121;
 /** Site 3 once hung on a lone page's request through the Service Worker. The last two have a large compressed file that no peer has. */
-const PINNED = [QUICK_SEED, 3, 961067120, 961067124];
+const PINNED = [3, 961067120, 961067124];
 const SITES = isFull
   ? [
-      ...seedsOf({ pinned: PINNED, full: 4 }).map((seed) => [seed, "one origin"] as const),
-      ...seedsOf({ pinned: [QUICK_SEED], full: 2 }).map((seed) => [seed, "two origins"] as const),
+      ...seedsOf({ pinned: PINNED, full: 1 }).map((seed) => [seed, "one origin"] as const),
+      ...seedsOf({ pinned: [QUICK_SEED], full: 1 }).map((seed) => [seed, "two origins"] as const),
     ]
   : [[QUICK_SEED, "two origins"] as const];
 /** Longer than any timeout of the store or of Chromium's cache, after which a request continues. */

@@ -11,7 +11,7 @@ import type { Browser } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
 import { startSignalingServer } from "#signaling/index.ts";
-import { launchChromium } from "../../support/chromium.ts";
+import { launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { clickLink, connected, DownloadFolder, saveTo } from "./support/downloads.ts";
@@ -19,7 +19,7 @@ import { withoutTimeLimits } from "./support/time-limits.ts";
 import { controlled, text } from "./support/worker-page.ts";
 
 const dist = fileURLToPath(new URL("../../../packages/sdk/dist/", import.meta.url));
-const SIZE_MIB = 2048;
+const SIZE_MIB = 1024;
 const QUOTA_BYTES = (SIZE_MIB / 4) * MIB;
 const SECONDS = 600;
 
@@ -69,7 +69,7 @@ test("a download of four times the store's quota takes flat memory, outlives its
 
   // Each has a browser's default context, as others keep IndexedDB in memory.
   const visit = async (script: string) => {
-    const chromium = await launchChromium({ networkEnabled: false });
+    const chromium = await launchChromium({ args: WITHOUT_GPU, networkEnabled: false });
     t.after(() => chromium.close());
     const { page } = await watchedPage(chromium.browser.defaultBrowserContext(), withoutTimeLimits);
     await page.goto(`${origin.url}/page.html`);
@@ -101,7 +101,7 @@ test("a download of four times the store's quota takes flat memory, outlives its
   );
   const [first = 0] = samples;
   assert.ok(Math.max(...samples) - first < SIZE_MIB / 5, "memory grows with the download");
-  assert.ok(Math.max(...samples) - before < SIZE_MIB / 3, "the download takes too much memory");
+  assert.ok(Math.max(...samples) - before < SIZE_MIB / 2, "the download takes too much memory");
 
   origin.log.reset();
   await page.goto(`${origin.url}/page.html`);

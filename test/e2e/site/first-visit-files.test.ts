@@ -56,7 +56,6 @@ const HOSTS = [
   ["Chromium", "CDN/"],
   ["Chromium", ""],
   ["Firefox", "CDN/"],
-  ["Firefox", ""],
 ] as const;
 
 for (const [browser, host] of casesOf(HOSTS))

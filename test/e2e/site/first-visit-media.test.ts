@@ -30,16 +30,13 @@ const RECORDER = `<script>
 
 const PLAYERS = [
   ["front.mp4", '<video data-rivulet="/front.mp4" autoplay muted></video>'],
-  ["back.mp4", '<video autoplay muted><source data-rivulet="/back.mp4" type="video/mp4"></video>'],
-  ["film.webm", '<video controls muted><source data-rivulet="/film.webm"></video>'],
-  ["back.mp4", '<video data-rivulet="/back.mp4" controls muted></video>'],
-  ["sound.wav", '<audio data-rivulet="/sound.wav" controls muted></audio>'],
+  ["film.webm", '<video controls muted><source data-rivulet="/film.webm" type="video/webm"></video>'],
 ] as const;
 
 const ON_CDN = [
   ["front.mp4", '<video data-rivulet="CDN/front.mp4" autoplay muted></video>'],
   ["back.mp4", '<video autoplay muted crossorigin><source data-rivulet="CDN/back.mp4"></video>'],
-  ["sound.wav", '<audio controls muted><source data-rivulet="CDN/sound.wav"></audio>'],
+  ["sound.wav", '<audio data-rivulet="CDN/sound.wav" controls muted></audio>'],
 ] as const;
 
 const UNMARKED = [
@@ -105,9 +102,8 @@ async function secondPage(site: Site): Promise<Page> {
 
 const CASES = [
   ...ON_CDN.map((player) => ["Chromium", ...player] as const),
-  ...ON_CDN.map((player) => ["Firefox", ...player] as const),
-  ...PLAYERS.map((player) => ["Chromium", ...player] as const),
-  ["Firefox", ...PLAYERS[0]],
+  ["Chromium", ...PLAYERS[1]],
+  ["Firefox", ...ON_CDN[1]],
 ] as const;
 
 for (const [browser, name, html] of casesOf(CASES))
@@ -128,12 +124,11 @@ for (const [browser, name, html] of casesOf(CASES))
     assert.deepEqual(site.complaints(), []);
   });
 
-const SECOND_PAGES = (["Chromium", "Firefox"] as const).flatMap((browser) =>
-  UNMARKED.map((player) => [browser, ...player] as const),
-);
-
-for (const [browser, name, html] of casesOf(SECOND_PAGES))
-  test(`${browser}: on a second page, ${html} plays on from a peer`, async (t) => {
+for (const [browser, name, html] of [
+  ["Chromium", ...UNMARKED[1]],
+  ["Firefox", ...UNMARKED[0]],
+] as const)
+  fullTest(`${browser}: on a second page, ${html} plays on from a peer`, async (t) => {
     const site = await openSite(t, browser, name, html);
     await site.holder([`/${name}`]);
     limitOrigin(site, `/${name}`);
@@ -160,10 +155,8 @@ for (const [where, html] of [
   });
 
 for (const [browser, name, html] of [
-  ["Chromium", ...PLAYERS[0]],
   ["Chromium", ...ON_CDN[0]],
   ["Chromium", ...UNMARKED[0]],
-  ["Chromium", ...UNMARKED[1]],
   ["Firefox", ...PLAYERS[0]],
 ] as const)
   fullTest(

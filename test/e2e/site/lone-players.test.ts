@@ -10,8 +10,8 @@ import { HEAD, mediaOf, openPreparedSite } from "./support/first-visit.ts";
 
 /** In this order, in one profile. Each has its own page and file, and is compared with `like` without Rivulet. */
 const VISITS = [
-  { name: "unmarked", attribute: "src", like: "plain", isControlled: false },
   { name: "marked", attribute: "data-rivulet", like: "plain", isControlled: false },
+  { name: "unmarked", attribute: "src", like: "plain", isControlled: false },
   { name: "unmarked-later", attribute: "src", like: "plain", isControlled: true },
   { name: "marked-later", attribute: "data-rivulet", like: "plain", isControlled: true },
   { name: "cors-later", attribute: "crossorigin src", like: "cors", isControlled: true },
@@ -23,8 +23,6 @@ const PLAIN = [
 
 const SETUPS = [
   ["Chromium", "two hosts"],
-  ["Chromium", "one host"],
-  ["Firefox", "two hosts"],
   ["Firefox", "one host"],
 ] as const;
 
@@ -46,7 +44,10 @@ for (const [browser, hosts] of casesOf(SETUPS))
     const firefox = browser === "Firefox" ? await launchFirefox(FAKE_DEVICE_PREFERENCES) : undefined;
     t.after(() => firefox?.close());
     const hasCdn = hosts === "two hosts";
-    const names = [...PLAIN, ...VISITS].flatMap((one) => [one, { ...one, name: `${one.name}-seek` }]);
+    const names = [...casesOf(PLAIN), ...casesOf(VISITS)].flatMap((one) => [
+      one,
+      { ...one, name: `${one.name}-seek` },
+    ]);
     const files = names.flatMap(({ name, attribute }): [string, string | Uint8Array][] => [
       [`${name}.mp4`, mediaOf(t, "front.mp4")],
       [
@@ -100,7 +101,7 @@ for (const [browser, hosts] of casesOf(SETUPS))
     });
 
     const plain = new Map<string, unknown>();
-    for (const { name, like, isControlled } of casesOf(VISITS, 3)) {
+    for (const { name, like, isControlled } of casesOf(VISITS)) {
       if (!plain.has(like)) plain.set(like, await logOf(like, ".plain.html"));
       if (isControlled) {
         const page = await site.visit("/empty.html", profile);

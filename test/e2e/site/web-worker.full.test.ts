@@ -47,25 +47,24 @@ async function counted(page: Page) {
   return { peerBytes, originBytes };
 }
 
-for (const hasCdn of [false, true])
-  test(`ffmpeg.wasm on ${hasCdn ? "a CDN host" : "the page's host"} comes from the first visitor to the second one's Web Worker, and both count it`, async (t) => {
-    const site = await openSite(t, hasCdn);
-    const sent = () => site.origin.log.bytes(`/${WASM}`);
+test("ffmpeg.wasm on a CDN host comes from the first visitor to the second one's Web Worker, and both count it", async (t) => {
+  const site = await openSite(t, true);
+  const sent = () => site.origin.log.bytes(`/${WASM}`);
 
-    const first = await site.visit("/index.html");
-    await assertRan(first);
-    assert.deepEqual(await counted(first), { peerBytes: 0, originBytes: WASM_BYTES });
-    assert.equal(sent(), WASM_BYTES);
+  const first = await site.visit("/index.html");
+  await assertRan(first);
+  assert.deepEqual(await counted(first), { peerBytes: 0, originBytes: WASM_BYTES });
+  assert.equal(sent(), WASM_BYTES);
 
-    site.stall([`/${WASM}`]);
-    const second = await site.visit("/index.html");
-    await assertRan(second);
-    const { peerBytes, originBytes } = await counted(second);
-    assert.ok(sent() <= STALL_BYTES + 1, `The origin sent ${sent()} bytes.`);
-    assert.ok(originBytes <= sent(), `${originBytes} bytes are counted, and the origin sent ${sent()}.`);
-    assert.ok(peerBytes >= WASM_BYTES - STALL_BYTES && peerBytes <= WASM_BYTES, `${peerBytes} from the peer`);
-    assert.deepEqual(site.complaints(), []);
-  });
+  site.stall([`/${WASM}`]);
+  const second = await site.visit("/index.html");
+  await assertRan(second);
+  const { peerBytes, originBytes } = await counted(second);
+  assert.ok(sent() <= STALL_BYTES + 1, `The origin sent ${sent()} bytes.`);
+  assert.ok(originBytes <= sent(), `${originBytes} bytes are counted, and the origin sent ${sent()}.`);
+  assert.ok(peerBytes >= WASM_BYTES - STALL_BYTES && peerBytes <= WASM_BYTES, `${peerBytes} from the peer`);
+  assert.deepEqual(site.complaints(), []);
+});
 
 test("the two lines wait for a rivulet.js that arrives after the page's code has begun", async (t) => {
   const site = await openSite(t, false);

@@ -26,27 +26,31 @@ async function openSite(t: TestContext, app: WorkerApp, hasCdn: boolean) {
   return { ...site, run };
 }
 
-for (const [name, app] of Object.entries(WORKER_APPS))
-  for (const hasCdn of [false, true])
-    test(`${name} gets its large file on ${hasCdn ? "a CDN host" : "the page's host"} from a peer, if it waits for the Service Worker`, async (t) => {
-      const site = await openSite(t, app, hasCdn);
-      const path = `/${app.large}`;
-      const countsOf = async (page: Page) =>
-        (await stats({ page })).resources.filter((one) => one.path.startsWith(app.large));
+for (const [name, hasCdn] of [
+  ["DuckDB-Wasm", true],
+  ["tesseract.js", true],
+  ["esbuild-wasm", false],
+] as const)
+  test(`${name} gets its large file on ${hasCdn ? "a CDN host" : "the page's host"} from a peer, if it waits for the Service Worker`, async (t) => {
+    const app = WORKER_APPS[name];
+    const site = await openSite(t, app, hasCdn);
+    const path = `/${app.large}`;
+    const countsOf = async (page: Page) =>
+      (await stats({ page })).resources.filter((one) => one.path.startsWith(app.large));
 
-      const first = await site.run("/index.html");
-      const sizeBytes = site.origin.log.bytes(path);
-      const counted = await waitFor(() => countsOf(first), {
-        until: (all) => all.some((one) => one.originBytes >= one.sizeBytes),
-      });
-      assert.equal(counted?.length, 1, "The file is counted in one form.");
-
-      site.slowDown([path], SLOW_SECONDS);
-      const second = await site.run("/index.html");
-      await waitFor(async () => (await countsOf(second)).some(({ peerBytes }) => peerBytes > 0));
-      assert.ok(site.origin.log.bytes(path) < sizeBytes);
-      assert.deepEqual(site.complaints(), []);
+    const first = await site.run("/index.html");
+    const sizeBytes = site.origin.log.bytes(path);
+    const counted = await waitFor(() => countsOf(first), {
+      until: (all) => all.some((one) => one.originBytes >= one.sizeBytes),
     });
+    assert.equal(counted?.length, 1, "The file is counted in one form.");
+
+    site.slowDown([path], SLOW_SECONDS);
+    const second = await site.run("/index.html");
+    await waitFor(async () => (await countsOf(second)).some(({ peerBytes }) => peerBytes > 0));
+    assert.ok(site.origin.log.bytes(path) < sizeBytes);
+    assert.deepEqual(site.complaints(), []);
+  });
 
 test("a visitor with a peer is told of a Web Worker that does not wait, although its request to the CDN is not seen", async (t) => {
   const site = await openSite(t, WORKER_APPS["esbuild-wasm"], true);

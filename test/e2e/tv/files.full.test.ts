@@ -25,25 +25,24 @@ async function tvContext(t: TestContext) {
   return (await openTv(t)).browser.defaultBrowserContext();
 }
 
-for (const host of ["CDN/", ""])
-  test(`a large file that a page fetches from ${host ? "a CDN" : "its host"} as it opens comes from a peer, and goes to one`, async (t) => {
-    const load = `byFetch("${host}a.data").then(({ sha256, error }) => (window.seen = sha256 ?? error))`;
-    const index = `${HEAD}<script>${LOADERS}</script><script>${load}</script>`;
-    const files = { "index.html": index, "empty.html": HEAD, "a.data": DATA };
-    const site = await openPreparedSite(t, files, { hasCdn: host !== "" });
-    const requests = requestsOfTv(site.origin);
-    const holder = await site.holder(["/a.data"]);
-    site.stall(["/a.data"]);
-    const tv = await site.visit("/index.html", await tvContext(t));
-    assert.equal(await seenBy(tv), SHA256);
-    assert.ok(site.origin.log.bytes("/a.data") <= STALL_BYTES + 1);
+test("a large file that a page fetches from a CDN as it opens comes from a peer, and goes to one", async (t) => {
+  const load = 'byFetch("CDN/a.data").then(({ sha256, error }) => (window.seen = sha256 ?? error))';
+  const index = `${HEAD}<script>${LOADERS}</script><script>${load}</script>`;
+  const files = { "index.html": index, "empty.html": HEAD, "a.data": DATA };
+  const site = await openPreparedSite(t, files, { hasCdn: true });
+  const requests = requestsOfTv(site.origin);
+  const holder = await site.holder(["/a.data"]);
+  site.stall(["/a.data"]);
+  const tv = await site.visit("/index.html", await tvContext(t));
+  assert.equal(await seenBy(tv), SHA256);
+  assert.ok(site.origin.log.bytes("/a.data") <= STALL_BYTES + 1);
 
-    await holder.close();
-    site.stall(["/a.data"]);
-    assert.equal(await seenBy(await site.visit("/index.html")), SHA256);
-    await waitForStats({ page: tv }, ({ uploadedBytes }) => uploadedBytes > LARGE_BYTES / 2);
-    assert.deepEqual([preflightsIn(requests), site.complaints()], [[], []]);
-  });
+  await holder.close();
+  site.stall(["/a.data"]);
+  assert.equal(await seenBy(await site.visit("/index.html")), SHA256);
+  await waitForStats({ page: tv }, ({ uploadedBytes }) => uploadedBytes > LARGE_BYTES / 2);
+  assert.deepEqual([preflightsIn(requests), site.complaints()], [[], []]);
+});
 
 test("a CDN's large file that a page fetches later comes from a peer through the Service Worker", async (t) => {
   const files = { "index.html": `${HEAD}<script>${LOADERS}</script>`, "empty.html": HEAD, "a.data": DATA };

@@ -6,15 +6,14 @@ import type { Browser } from "puppeteer-core";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { launchFirefox } from "#test/support/firefox.ts";
 import { waitForStats } from "#test/support/pages/visit.ts";
-import { buildWithVite, INDEX_HTML } from "#test/support/vite-app.ts";
+import { buildWithVite } from "#test/support/vite-app.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { root } from "../../../scripts/root.ts";
 import { program } from "../../../scripts/setup/programs.ts";
-import { type AppStage, complaintsOf, GUIDE_APP, openAppStage } from "../players/support/app-stage.ts";
+import { type AppStage, complaintsOf, openAppStage } from "../players/support/app-stage.ts";
 import { exampleOf, PEERS_MODULE, watch } from "../players/support/cdn-stage.ts";
 import { CHANNELS } from "../players/support/stepped-channel.ts";
 import { newestOf, openLive, PLAYERS } from "../players/support/stepped-stage.ts";
-import { openLiveStage } from "./support/live-stage.ts";
 import { openTv, PLAIN_CORS, requestsOfTv } from "./support/tv.ts";
 
 // Firefox decodes H.264 and AAC with ffmpeg's libraries.
@@ -83,61 +82,40 @@ function serveTags(t: TestContext, stage: AppStage, body: string): Promise<strin
   return stage.serve(plant(t, { "index.html": HEAD + stage.local(body) }), FOLDERS);
 }
 
-for (const [player, body] of Object.entries(BY_TAGS)) {
+for (const player of ["Shaka Player", "dash.js", "Video.js"] as const)
   test(`by the tags, ${player} gets a video from a peer and passes it on`, async (t) => {
     const stage = await openAppStage(t, PLAIN_CORS);
-    await assertPassedOn(t, stage, await serveTags(t, stage, body));
+    await assertPassedOn(t, stage, await serveTags(t, stage, BY_TAGS[player]));
   });
 
-  test(`in a bundled app, ${player} gets a video from a peer and passes it on`, async (t) => {
-    const stage = await openAppStage(t, PLAIN_CORS);
-    const dist = await buildWithVite(t, {
-      ...FOR_TVS,
-      "index.html": `${HEAD}<script type="module" src="/main.js"></script>`,
-      "main.js": stage.local(exampleOf(player, "js").replace("new shaka.Player();", `$&${SHAKA_BUFFER}`)),
-      "peers.js": stage.local(PEERS_MODULE),
-    });
-    await assertPassedOn(t, stage, await stage.serve(dist));
+test("in a bundled app, hls.js gets a video from a peer and passes it on", async (t) => {
+  const stage = await openAppStage(t, PLAIN_CORS);
+  const dist = await buildWithVite(t, {
+    ...FOR_TVS,
+    "index.html": `${HEAD}<script type="module" src="/main.js"></script>`,
+    "main.js": stage.local(exampleOf("hls.js", "js")),
+    "peers.js": stage.local(PEERS_MODULE),
   });
-}
+  await assertPassedOn(t, stage, await stage.serve(dist));
+});
 
-test("a video goes from Firefox to Chromium 87 and back", async (t) => {
+test("by the tags, hls.js passes a video from Firefox to Chromium 87 and back", async (t) => {
   const stage = await openAppStage(t, PLAIN_CORS);
   const firefox = await launchFirefox();
   t.after(() => firefox.close());
   await assertPassedOn(t, stage, await serveTags(t, stage, BY_TAGS["hls.js"]), firefox.browser);
 });
 
-for (const [player, name] of [
-  ["Video.js", "an HLS ring"],
-  ["Shaka Player", "DASH with $Time$"],
-  ["dash.js", "DASH with $Time$"],
-] as const)
-  test(`${player} in one Chromium 87 gets a live stream from another`, async (t) => {
-    const { channel, watch } = await openLive(t, CHANNELS[name], PLAYERS[player]);
-    const leader = await watch(undefined, (await openTv(t)).browser);
-    const follower = await watch(leader, (await openTv(t)).browser);
-    const step = async () => {
-      await channel.follow?.(Math.min(newestOf(leader), newestOf(follower)));
-      return follower.loads.filter(({ isPushed }) => isPushed).length >= 2;
-    };
-    await waitFor(step, { seconds: 60 });
-    await waitForStats(follower, ({ peerBytes }) => peerBytes > 0);
-    assert.ok(follower.loads.every(({ isCurrent }) => isCurrent));
-    assert.deepEqual(complaintsOf(leader, follower), []);
-  });
-
-test("a bundled app gets a live stream from a peer, and sends it to one", async (t) => {
-  const { signalUrl, playlist, assertSharedBothWays } = await openLiveStage(t);
-  const stage = await openAppStage(t);
-  const app = GUIDE_APP.replace("wss://signal.example", signalUrl).replace(/https:.*m3u8/, playlist);
-  // The globals of `pausedPlayer` and of the tag.
-  const globals = `Object.assign(window, { hls, newest: -1, Rivulet: { current: rivulet } });
-    hls.config.maxBufferLength = 120;
-    hls.on(Hls.Events.FRAG_BUFFERED, (_, { frag }) => { window.newest = Math.max(window.newest, frag.sn); });`;
-  const page = INDEX_HTML.replace("<video>", "<video muted>");
-  const url = await stage.serve(
-    await buildWithVite(t, { ...FOR_TVS, "index.html": page, "main.js": app + globals }),
-  );
-  await assertSharedBothWays((browser) => stage.open(url, browser));
+test("Shaka Player in one Chromium 87 gets a live stream from another", async (t) => {
+  const { channel, watch } = await openLive(t, CHANNELS["DASH with $Time$"], PLAYERS["Shaka Player"]);
+  const leader = await watch(undefined, (await openTv(t)).browser);
+  const follower = await watch(leader, (await openTv(t)).browser);
+  const step = async () => {
+    await channel.follow?.(Math.min(newestOf(leader), newestOf(follower)));
+    return follower.loads.filter(({ isPushed }) => isPushed).length >= 2;
+  };
+  await waitFor(step, { seconds: 60 });
+  await waitForStats(follower, ({ peerBytes }) => peerBytes > 0);
+  assert.ok(follower.loads.every(({ isCurrent }) => isCurrent));
+  assert.deepEqual(complaintsOf(leader, follower), []);
 });

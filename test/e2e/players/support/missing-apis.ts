@@ -38,8 +38,8 @@ function remove(api: string): void {
   for (let one of owners) for (; one; one = Object.getPrototypeOf(one)) Reflect.deleteProperty(one, member);
 }
 
-/** Each way into Rivulet as a page, whose engine runs on the main thread as on a TV. Each page has a peer with its bytes. */
-export async function openPages(t: TestContext, kinds: readonly PageKind[]) {
+/** A way into Rivulet as a page, whose engine runs on the main thread as on a TV. It has a peer with its bytes. */
+export async function openPage(t: TestContext, kind: PageKind) {
   const video = plant(t, { ...longFiles(), ...longPlaylists() });
   const cdn = await startTestOrigin({ mounts: { "/video/": video }, cacheControl: "max-age=3600" });
   t.after(() => cdn.close());
@@ -68,39 +68,39 @@ export async function openPages(t: TestContext, kinds: readonly PageKind[]) {
   const site = await startTestOrigin({
     root: folder,
     mounts: { "/sdk/": join(root, "packages/sdk/dist"), "/hls.js/": join(root, "node_modules/hls.js/dist") },
-    files: new Map(Object.entries(bodies).map(([kind, body]) => [`/${kind}.html`, Buffer.from(HEAD + body)])),
+    files: new Map(Object.entries(bodies).map(([name, body]) => [`/${name}.html`, Buffer.from(HEAD + body)])),
   });
   t.after(() => site.close());
   const stage = await openStage({ sizes: {}, signaling: false });
   t.after(() => stage.close());
 
-  async function open(kind: PageKind, api?: string): Promise<Viewer> {
+  async function open(apis: readonly string[]): Promise<Viewer> {
     const viewer = await stage.open("/blank.html");
     await viewer.page.evaluateOnNewDocument(`uncaught = [];
       addEventListener("error", (event) => uncaught.push(event.error?.stack ?? event.message));
       addEventListener("unhandledrejection", ({ reason }) => uncaught.push(reason?.stack ?? String(reason)));`);
-    if (api) await viewer.page.evaluateOnNewDocument(remove, api);
+    for (const api of apis) await viewer.page.evaluateOnNewDocument(remove, api);
     await viewer.page.goto(`${site.url}/${kind}.html`);
     return viewer;
   }
 
-  async function finish(kind: PageKind, viewer: Viewer): Promise<void> {
+  async function finish(viewer: Viewer): Promise<void> {
     if (isVideo(kind)) await watch(viewer);
     else assert.equal(await viewer.page.evaluate("window.loading"), CHECKSUM);
   }
 
-  for (const kind of kinds) await finish(kind, await open(kind));
+  await finish(await open([]));
 
-  /** Loads the whole video or file without this API. Resolves with the errors that have reached the page. */
-  return async function visitWithout(api: string, kind: PageKind): Promise<unknown> {
+  /** Loads the whole video or file without these APIs. Resolves with the errors that have reached the page. */
+  return async function visitWithout(apis: readonly string[]): Promise<unknown> {
     // Until the engine runs or has failed, so that it gets work.
     const release = withhold(isVideo(kind) ? cdn : site, (path) => /-2\.m4s$|game\.data$/.test(path));
-    const viewer = await open(kind, api);
+    const viewer = await open(apis);
     try {
       const starting = viewer.page.evaluate(
         "(window.rivulet ?? window.Rivulet?.current)?.ready.catch(() => {})",
       );
-      await Promise.all([starting.finally(release), finish(kind, viewer)]);
+      await Promise.all([starting.finally(release), finish(viewer)]);
       return await viewer.page.evaluate("uncaught");
     } finally {
       release();

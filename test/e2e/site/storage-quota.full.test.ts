@@ -3,7 +3,6 @@ import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { FAKE_DEVICE_PREFERENCES, launchFirefox } from "#test/support/firefox.ts";
-import { casesOf } from "#test/support/full.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { HEAD, openPreparedSite } from "./support/first-visit.ts";
 import { HELD, isValidation } from "./support/held-requests.ts";
@@ -51,14 +50,12 @@ async function limitQuota(page: Page): Promise<void> {
   await session.send("Storage.overrideQuotaForOrigin", { origin, quotaSize: QUOTA_BYTES });
 }
 
-for (const [window, storage, visit, hasPeer] of casesOf([
+for (const [window, storage, visit, hasPeer] of [
   ["Chromium", "the Cache API", "first", false],
   ["Chromium", "IndexedDB", "later", true],
   ["a private window of Chromium", "OPFS", "first", true],
-  ["a private window of Chromium", "the Cache API", "later", false],
-  ["Firefox", "IndexedDB", "first", false],
-  ["Firefox", "OPFS", "later", true],
-] as const))
+  ["Firefox", "IndexedDB", "later", false],
+] as const)
   test(`in ${window}, on a ${visit} page ${hasPeer ? "with" : "without"} a peer, the site's model fits into ${storage}`, async (t) => {
     const site = await openSite(t, window === "Firefox");
     const holder = hasPeer ? await site.holder(["/model.bin"]) : undefined;

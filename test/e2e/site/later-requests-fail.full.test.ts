@@ -5,7 +5,6 @@ import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
 import { sleep } from "#sdk/platform/timers.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
-import { casesOf } from "#test/support/full.ts";
 import { Pace } from "#test/support/test-origin-pace.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { HEAD, openPreparedSite } from "./support/first-visit.ts";
@@ -24,13 +23,14 @@ const NO_TAKEOVER_WITHIN_MS = second;
 
 const sha256Of = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest("hex");
 
-const CASES = (["a part", "all"] as const).flatMap((held) =>
-  ["on a first visit", "under the Service Worker"].flatMap((when) =>
-    ["a CDN", "its host"].map((host) => ({ held, when, host })),
-  ),
-);
+const CASES = [
+  { held: "a part", when: "on a first visit", host: "a CDN" },
+  { held: "a part", when: "under the Service Worker", host: "its host" },
+  { held: "all", when: "on a first visit", host: "its host" },
+  { held: "all", when: "under the Service Worker", host: "a CDN" },
+] as const;
 
-for (const { held, when, host } of casesOf(CASES))
+for (const { held, when, host } of CASES)
   test(`a download from ${host} ${when} outlasts a deployment, a 503 and an expired signature, if a peer has ${held}`, async (t) => {
     const hasCdn = host === "a CDN";
     const calls = FILES.map(({ path }) => `byFetch("${hasCdn ? "CDN" : ""}${path}")`);

@@ -5,7 +5,6 @@ import { test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { FAKE_DEVICE_PREFERENCES, launchFirefox } from "#test/support/firefox.ts";
-import { casesOf } from "#test/support/full.ts";
 import type { LoggedRequest } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { clickLink, DownloadFolder, saveTo } from "./support/downloads.ts";
@@ -24,7 +23,6 @@ const SETUPS = [
   ["Chromium", "two hosts"],
   ["Chromium", "one host"],
   ["Firefox", "two hosts"],
-  ["Firefox", "one host"],
 ] as const;
 
 /** Without the names and versions of the visit's own page and files. */
@@ -41,7 +39,7 @@ function essenceOf({ method, headers, status, bytes }: LoggedRequest) {
   };
 }
 
-for (const [name, hosts] of casesOf(SETUPS))
+for (const [name, hosts] of SETUPS)
   test(`${name}, on ${hosts}: a lone visitor's downloads leave the plain page's log, but for a probe`, async (t) => {
     const folder = await DownloadFolder.create(t);
     const preferences = { ...FAKE_DEVICE_PREFERENCES, ...folder.firefoxPreferences };

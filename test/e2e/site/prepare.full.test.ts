@@ -7,7 +7,6 @@ import { startSignalingServer } from "#signaling/index.ts";
 import { keepRunning, visit } from "#test/install/support/running.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";
 import { freePort } from "#test/support/free-port.ts";
-import { fullTest } from "#test/support/full.ts";
 import { waitForStats } from "#test/support/pages/visit.ts";
 import { projectWith, typeIn } from "#test/support/project.ts";
 import { PHOTO, typeQuickStart } from "#test/support/quick-start.ts";
@@ -74,7 +73,7 @@ test("the first steps of the README and of the site guide give a second visitor 
   assert.deepEqual(second.complaints(), []);
 });
 
-fullTest("the site guide's set-up lets the visitors of a plain folder share an image", async (t) => {
+test("the site guide's set-up lets the visitors of a plain folder share an image", async (t) => {
   const files = {
     "dist/index.html": '<!doctype html><title>Alps</title><img src="alps.jpg">',
     "dist/alps.jpg": PHOTO,
@@ -82,29 +81,25 @@ fullTest("the site guide's set-up lets the visitors of a plain folder share an i
   await typeQuickStart(t, await installedProject(t, files));
 });
 
-fullTest(
-  "with --mark, a lazy image comes from a peer on a first view, also on a page in UTF-16",
-  async (t) => {
-    const html =
-      '\ufeff<!doctype html><div style="height: 30000px"></div><img src="alps.jpg" loading="lazy">';
-    const folder = plant(t, { "index.html": Buffer.from(html, "utf16le"), "alps.jpg": PHOTO });
-    const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
-    t.after(() => signaling.close());
-    await runCli(["prepare", folder, "--signal", signaling.url, "--mark"]);
-    const site = await startTestOrigin({ root: folder, cacheControl: "max-age=600" });
-    t.after(() => site.close());
-    const shown = "document.images[0].scrollIntoView(), document.images[0].naturalWidth > 0";
+test("with --mark, a lazy image comes from a peer on a first view, also on a page in UTF-16", async (t) => {
+  const html = '\ufeff<!doctype html><div style="height: 30000px"></div><img src="alps.jpg" loading="lazy">';
+  const folder = plant(t, { "index.html": Buffer.from(html, "utf16le"), "alps.jpg": PHOTO });
+  const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
+  t.after(() => signaling.close());
+  await runCli(["prepare", folder, "--signal", signaling.url, "--mark"]);
+  const site = await startTestOrigin({ root: folder, cacheControl: "max-age=600" });
+  t.after(() => site.close());
+  const shown = "document.images[0].scrollIntoView(), document.images[0].naturalWidth > 0";
 
-    const first = await visit(t, `${site.url}/index.html`);
-    await first.page.waitForFunction(shown);
-    const second = await visit(t, "about:blank");
-    await withoutTimeLimits(second.page);
-    await second.page.goto(`${site.url}/index.html`);
-    await waitForStats(second, ({ prefetchedBytes }) => prefetchedBytes === PHOTO.length);
-    assert.equal(await second.page.evaluate("Rivulet.controlled"), true);
-    await second.page.waitForFunction(shown);
-    // The holder's check and the visitor's probe are cancelled on their headers, so their bytes may never be sent.
-    const ranges = site.log.requests("/alps.jpg").map(({ range }) => range);
-    assert.deepEqual(ranges, [undefined, lastByteRange(PHOTO.length), "bytes=0-0"]);
-  },
-);
+  const first = await visit(t, `${site.url}/index.html`);
+  await first.page.waitForFunction(shown);
+  const second = await visit(t, "about:blank");
+  await withoutTimeLimits(second.page);
+  await second.page.goto(`${site.url}/index.html`);
+  await waitForStats(second, ({ prefetchedBytes }) => prefetchedBytes === PHOTO.length);
+  assert.equal(await second.page.evaluate("Rivulet.controlled"), true);
+  await second.page.waitForFunction(shown);
+  // The holder's check and the visitor's probe are cancelled on their headers, so their bytes may never be sent.
+  const ranges = site.log.requests("/alps.jpg").map(({ range }) => range);
+  assert.deepEqual(ranges, [undefined, lastByteRange(PHOTO.length), "bytes=0-0"]);
+});

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { casesOf } from "#test/support/full.ts";
 import { waitForStats } from "#test/support/pages/visit.ts";
 import { isProbe } from "#test/support/test-origin-log.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -35,7 +34,7 @@ const PLAYERS = {
     videojs(video).src(${HLS});`,
 };
 
-for (const [name, player] of casesOf(Object.entries(PLAYERS)))
+for (const [name, player] of Object.entries(PLAYERS))
   test(`${name}: one check of each track admits a viewer, and a preview ends where the CDN ends it`, async (t) => {
     const stage = await openCdnStage(t, { mounts: { "/npm/": join(root, "node_modules") } });
     const { origin: cdn } = stage;

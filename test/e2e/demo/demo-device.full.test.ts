@@ -6,7 +6,6 @@ import { BOTH_WORK, onUpload, testDevice } from "../../demo/support/device-page.
 import { startSmallSite } from "../../demo/support/small-site.ts";
 import { type Chromium, launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { endSoon } from "../../support/end-soon.ts";
-import { fullTest } from "../../support/full.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 let site: Site;
@@ -45,7 +44,7 @@ describe("the demo's device page", () => {
     await waitFor(() => ![...site.origin.files.keys()].some((path) => path.startsWith("/device/")));
   });
 
-  fullTest("says no to the upload alone when the browser damages what it sends", async (t) => {
+  it("says no to the upload alone when the browser damages what it sends", async (t) => {
     const damage = onUpload("frame = frame.slice(); frame[frame.length - 1] ^= 1");
     const text = await testDevice(await newPage(t), url, damage);
     assert.match(
@@ -64,7 +63,7 @@ describe("the demo's device page", () => {
     assert.doesNotMatch(text, /Upload to peers/);
   });
 
-  fullTest("says no where its script does not parse, but not where that fails to load", async (t) => {
+  it("says no where its script does not parse, but not where that fails to load", async (t) => {
     const verdict = async () => {
       const page = await newPage(t);
       await page.goto(url);
@@ -80,7 +79,7 @@ describe("the demo's device page", () => {
     assert.match(await verdict(), /Download and upload Not tested The test's script did not load/);
   });
 
-  fullTest("shows its verdicts on a TV's screen, and works with arrow keys and OK", async (t) => {
+  it("shows its verdicts on a TV's screen, and works with arrow keys and OK", async (t) => {
     const page = await newPage(t);
     const focused = () => page.evaluate("document.activeElement.textContent");
     // The longest verdicts.
@@ -103,7 +102,7 @@ describe("the demo's device page", () => {
     assert.deepEqual([page.url(), await page.evaluate("history.length")], [url, entries]);
   });
 
-  fullTest("tries both directions despite Global Privacy Control, and says that both are off", async (t) => {
+  it("tries both directions despite Global Privacy Control, and says that both are off", async (t) => {
     const text = await testDevice(await newPage(t), url, "navigator.globalPrivacyControl = true");
     assert.match(
       text,
@@ -111,7 +110,7 @@ describe("the demo's device page", () => {
     );
   });
 
-  fullTest("does not blame the device when a WebSocket is refused", async (t) => {
+  it("does not blame the device when a WebSocket is refused", async (t) => {
     for (const name of ["run", "signal"]) {
       const refuse = `window.WebSocket = class extends WebSocket {
         constructor(url) { super(String(url).replace("/device/${name}", "/missing")); }
@@ -124,7 +123,7 @@ describe("the demo's device page", () => {
 
 // These wait for the page's own timeouts.
 describe("the demo's device page", { concurrency: true }, () => {
-  fullTest("says yes twice on a desktop, although it is slow to upload", async (t) => {
+  it("says yes twice on a desktop, although it is slow to upload", async (t) => {
     const late = onUpload(`window.resumed ??= new Promise((resolve) => setTimeout(resolve, 6000));
       const copy = frame.slice();
       return void resumed.then(() => send.call(this, copy))`);
@@ -134,12 +133,12 @@ describe("the demo's device page", { concurrency: true }, () => {
     assert.doesNotMatch(text, /has not started/);
   });
 
-  fullTest("ends when the upload never arrives", async (t) => {
+  it("ends when the upload never arrives", async (t) => {
     const text = await testDevice(await newPage(t), url, onUpload("return"));
     assert.match(text, /Download from peers Yes This.*Upload to peers No .*did not arrive within 15 s/);
   });
 
-  fullTest("ends when no connection opens", async (t) => {
+  it("ends when no connection opens", async (t) => {
     const relayOnly = `window.RTCPeerConnection = class extends RTCPeerConnection {
       constructor() { super({ iceTransportPolicy: "relay" }); }
     }`;

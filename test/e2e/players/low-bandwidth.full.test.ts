@@ -6,7 +6,6 @@ import { test } from "node:test";
 import { LAZY_START_MS } from "#sdk/client/deadlines.ts";
 import { withhold } from "#test/support/withhold.ts";
 import { root } from "../../../scripts/root.ts";
-import { fullTest } from "../../support/full.ts";
 import { bundlePage } from "../../support/pages/bundle-page.ts";
 import { openStage } from "../../support/pages/stage.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
@@ -90,7 +89,7 @@ const SCRIPTS = {
 } as const;
 
 for (const [player, script] of Object.entries(SCRIPTS) as [keyof typeof SCRIPTS, string][])
-  fullTest(`${player} names the bit rate of its best rendition, while it plays a lower one`, async (t) => {
+  test(`${player} names the bit rate of its best rendition, while it plays a lower one`, async (t) => {
     const stage = await openStage({ sizes: {}, files: mediaFiles() });
     t.after(() => stage.close());
     const put = (path: string, text: string | Buffer) => stage.origin.files.set(path, Buffer.from(text));

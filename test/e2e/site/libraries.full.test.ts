@@ -5,7 +5,6 @@ import { type TestContext, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { bytesOf } from "#test/support/client/sample.ts";
-import { casesOf } from "#test/support/full.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
 import { libraryScript } from "#test/support/page-libraries/packages.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -39,6 +38,8 @@ interface Case {
   readonly page: LibraryPage;
   readonly order: Order;
   readonly hasCdn: boolean;
+  /** A page begins alike with and without a peer, so only some are also visited alone. */
+  readonly visitsAlone?: boolean;
 }
 
 /** The page after `rivulet prepare`, with Rivulet's tags moved before or after the library's. */
@@ -65,7 +66,7 @@ async function openLibrarySite(t: TestContext, { browser, page, order, hasCdn }:
 }
 
 async function compare(t: TestContext, given: Case) {
-  const { page: library } = given;
+  const { page: library, visitsAlone } = given;
   const site = await openLibrarySite(t, given);
   const path = `/${library.file}`;
   const isMedia = library.file === "film.mp4";
@@ -91,9 +92,11 @@ async function compare(t: TestContext, given: Case) {
     );
   };
 
-  const alone = await open("/index.html");
-  await assertPlain(alone, "alone");
-  await alone.close();
+  if (visitsAlone) {
+    const alone = await open("/index.html");
+    await assertPlain(alone, "alone");
+    await alone.close();
+  }
 
   await site.holder([path]);
   if (library.isShared) site.stall([path]);
@@ -112,22 +115,24 @@ async function compare(t: TestContext, given: Case) {
   await assertPlain(await open("/index.html", withPeer.browserContext()), "on a return");
 }
 
-/** The first three, which `npm test` runs, have the order in which a library can break or miss the most. */
-const ordersOf = ({ file }: LibraryPage): Order[] =>
-  file === "a.data" ? ["before", "after"] : ["after", "before"];
-const inFirefox = LIBRARY_PAGES.filter(({ name }) => /Video\.js|reduced|replaces|pauses|zone/.test(name));
 const named = (name: string) => LIBRARY_PAGES.find((page) => page.name === name) ?? assert.fail(name);
-const USUAL = { browser: "Chromium", order: "after", hasCdn: false } as const;
+/** With the order in which a library can break or miss the most. */
+const usual = (page: LibraryPage): Case => ({
+  browser: "Chromium",
+  page,
+  order: page.file === "a.data" ? "before" : "after",
+  hasCdn: false,
+});
 const CASES: readonly Case[] = [
-  ...[0, 1].flatMap((at) =>
-    LIBRARY_PAGES.map((page) => ({ ...USUAL, page, order: ordersOf(page)[at] as Order })),
-  ),
-  ...inFirefox.map((page) => ({ ...USUAL, page, browser: "Firefox" as const })),
-  { ...USUAL, page: named("Sentry, by fetch"), hasCdn: true },
-  { ...USUAL, page: named("Video.js"), hasCdn: true },
-  { ...USUAL, page: named("Video.js"), hasCdn: true, browser: "Firefox" },
+  ...LIBRARY_PAGES.map((page) => ({
+    ...usual(page),
+    visitsAlone: page.isShared || page.name === "Video.js",
+  })),
+  { ...usual(named("Sentry, by fetch")), order: "after", hasCdn: true },
+  { ...usual(named("Video.js")), order: "before", hasCdn: true },
+  { ...usual(named("zone.js")), browser: "Firefox" },
 ];
 
-for (const one of casesOf(CASES, 3))
-  test(`${one.browser}: a page with ${one.page.name} ${one.order} our tags${one.hasCdn ? " and a CDN host" : ""} is the same alone, with a peer and on a return`, (t) =>
+for (const one of CASES)
+  test(`${one.browser}: a page with ${one.page.name} ${one.order} our tags${one.hasCdn ? " and a CDN host" : ""} is the same ${one.visitsAlone ? "alone, " : ""}with a peer and on a return`, (t) =>
     compare(t, one));

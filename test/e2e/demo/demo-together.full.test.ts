@@ -9,7 +9,6 @@ import {
   type Watcher,
 } from "../../demo/support/together-stage.ts";
 import { startCli } from "../../support/cli/run-cli.ts";
-import { fullTest } from "../../support/full.ts";
 import { Relay } from "../../support/relay.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
@@ -42,47 +41,44 @@ describe("the demo's page for watching together", () => {
   afterEach(async () => assert.deepEqual(await stage.clear(), []));
   after(() => stage.close());
 
-  fullTest(
-    "keeps the video in sync through play, seek, a latecomer, a wrong clock and the starter's leaving",
-    async (t) => {
-      const ada = await stage.open();
-      await ada.until("document.documentElement.dataset.demo === 'complete'");
-      t.after(holdClipSegment(stage.site, "segment-08.m4s"));
-      const ben = await stage.open(await ada.link());
-      await ben.sees("#status", "1 other");
-      await ben.until("rivuletDemoStats().peerBytes > 0");
-      await ben.press("Play");
-      await inStep("after play", [ada, ben]);
+  it("keeps the video in sync through play, seek, a latecomer, a wrong clock and the starter's leaving", async (t) => {
+    const ada = await stage.open();
+    await ada.until("document.documentElement.dataset.demo === 'complete'");
+    t.after(holdClipSegment(stage.site, "segment-08.m4s"));
+    const ben = await stage.open(await ada.link());
+    await ben.sees("#status", "1 other");
+    await ben.until("rivuletDemoStats().peerBytes > 0");
+    await ben.press("Play");
+    await inStep("after play", [ada, ben]);
 
-      // A click on the thumb does not seek, and on a slow machine playback has reached the middle by now.
-      await ada.page.focus("#position");
-      await ada.page.keyboard.press("Home");
-      await ada.page.click("#position");
-      await ben.sees(".note", "skipped to 0:1");
-      await ben.until("video.currentTime > 17");
-      await inStep("after a seek", [ada, ben]);
+    // A click on the thumb does not seek, and on a slow machine playback has reached the middle by now.
+    await ada.page.focus("#position");
+    await ada.page.keyboard.press("Home");
+    await ada.page.click("#position");
+    await ben.sees(".note", "skipped to 0:1");
+    await ben.until("video.currentTime > 17");
+    await inStep("after a seek", [ada, ben]);
 
-      const cleo = await stage.open(await ada.link(), SKEWED_CLOCK);
-      await inStep("after a late join with a clock an hour ahead", [ada, cleo]);
-      await cleo.sees("#prompt", "Unmute");
-      await cleo.page.click("#prompt");
-      await cleo.until("!video.muted && !video.paused");
+    const cleo = await stage.open(await ada.link(), SKEWED_CLOCK);
+    await inStep("after a late join with a clock an hour ahead", [ada, cleo]);
+    await cleo.sees("#prompt", "Unmute");
+    await cleo.page.click("#prompt");
+    await cleo.until("!video.muted && !video.paused");
 
-      await ada.page.goto("about:blank");
-      await cleo.sees("#status", "1 other");
-      await cleo.page.focus("#position");
-      await cleo.page.keyboard.press("Home");
-      await ben.sees(".note", "skipped to 0:00");
-      await inStep("after a seek by the wrong clock", [ben, cleo]);
+    await ada.page.goto("about:blank");
+    await cleo.sees("#status", "1 other");
+    await cleo.page.focus("#position");
+    await cleo.page.keyboard.press("Home");
+    await ben.sees(".note", "skipped to 0:00");
+    await inStep("after a seek by the wrong clock", [ben, cleo]);
 
-      await ben.press("Pause");
-      await cleo.until("video.paused");
-      const seconds = (watcher: Watcher) => watcher.read<number>("video.currentTime");
-      await waitFor(async () => Math.abs((await seconds(ben)) - (await seconds(cleo))) * 1000 < IN_STEP_MS);
-    },
-  );
+    await ben.press("Pause");
+    await cleo.until("video.paused");
+    const seconds = (watcher: Watcher) => watcher.read<number>("video.currentTime");
+    await waitFor(async () => Math.abs((await seconds(ben)) - (await seconds(cleo))) * 1000 < IN_STEP_MS);
+  });
 
-  fullTest("asks for a press where not even a muted video may start, and then catches up", async () => {
+  it("asks for a press where not even a muted video may start, and then catches up", async () => {
     const ada = await stage.open();
     await ada.press("Play");
     const ben = await stage.open(
@@ -123,7 +119,7 @@ describe("the demo's page for watching together", () => {
     await ben.until("document.activeElement.value === location.href");
   });
 
-  fullTest("takes no harm from states and messages of any type and size", async () => {
+  it("takes no harm from states and messages of any type and size", async () => {
     const ada = await stage.open();
     const stranger = await openStranger(await ada.link());
     await stranger.read("window.room = join({ name: { toString: 1 } }); room.answer('clock', Date.now)");
@@ -147,7 +143,7 @@ describe("the demo's page for watching together", () => {
     await ada.until("video.currentTime > 0");
   });
 
-  fullTest("shows a face while its camera is on, and says when the camera is refused", async () => {
+  it("shows a face while its camera is on, and says when the camera is refused", async () => {
     const ada = await stage.open();
     const ben = await stage.open(
       await ada.link(),
@@ -176,7 +172,7 @@ describe("the demo's page for watching together", () => {
     }
   });
 
-  fullTest("says that a link is bad, and that a room is full", async () => {
+  it("says that a link is bad, and that a room is full", async () => {
     const ada = await stage.open(`${stage.site.origin.url}/together.html#cut-off`);
     await ada.sees(".end h2", "This invite link is invalid");
     await Promise.all([ada.page.waitForNavigation(), ada.page.click(".end a")]);
@@ -188,7 +184,7 @@ describe("the demo's page for watching together", () => {
     await late.sees(".end h2", "This room is full");
   });
 
-  fullTest("plays without the server, and says that it is away until it is back", async (t) => {
+  it("plays without the server, and says that it is away until it is back", async (t) => {
     const { port } = new URL(stage.site.signalUrl);
     const relay = await Relay.open(Number(port));
     t.after(() => relay.cut());
@@ -206,7 +202,7 @@ describe("the demo's page for watching together", () => {
     assert.deepEqual(await ada.texts(".trouble"), []);
   });
 
-  fullTest("is joined from a terminal by its link alone", async (t) => {
+  it("is joined from a terminal by its link alone", async (t) => {
     const ada = await stage.open();
     startCli(t, ["room", await ada.link(), "--name", "Terminal"]);
     await ada.sees(".face", "Terminal");
