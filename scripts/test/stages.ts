@@ -63,7 +63,7 @@ export const STAGES: readonly Stage[] = [
     name: "e2e",
     takes: isPageTest,
     // Files that share a process share its browser, too.
-    command: (tests, folder, jobs = JOBS) => nodeTest(writeQueue(tests, folder, jobs), jobs),
+    command: (tests, folder, jobs = JOBS) => nodeTest(writeQueue(longestFirst(tests), folder, jobs), jobs),
   },
   {
     // Projects outside the repository, which get their other packages from the registry.
@@ -71,7 +71,7 @@ export const STAGES: readonly Stage[] = [
     isFull: true,
     isOnline: true,
     takes: isInstallTest,
-    command: (tests, folder, jobs = JOBS) => nodeTest(writeQueue(tests, folder, jobs), jobs),
+    command: (tests, folder, jobs = JOBS) => nodeTest(writeQueue(longestFirst(tests), folder, jobs), jobs),
   },
 ];
 
@@ -81,6 +81,14 @@ export const STAGES: readonly Stage[] = [
  */
 function processOf({ file }: Test) {
   return file.endsWith(".full.test.ts") ? file : dirname(file).split("/").slice(0, 3).join("/");
+}
+
+/** Where the files are that take minutes. One that started last would leave a core idle. */
+const LONGEST =
+  /^test\/(e2e\/(advice|demo|players|site|tv)\/|install\/(git-install|bundlers|next|video-apps))/;
+
+function longestFirst(tests: readonly Test[]): Test[] {
+  return tests.toSorted((one, other) => Number(LONGEST.test(other.file)) - Number(LONGEST.test(one.file)));
 }
 
 export function isBrowserTest(file: string) {
