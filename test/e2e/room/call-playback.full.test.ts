@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
+import { videoEncoding } from "#sdk/room/call/encoding.ts";
 import { launchChromium } from "../../support/chromium.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import type { CallPage } from "./support/call-page.ts";
@@ -51,14 +52,28 @@ describe("what a page shows of a call", () => {
       const end = await shows(viewer, sender, ({ frames }) => frames >= start.frames + MEASURED_FRAMES);
       return (end.videoBytes - start.videoBytes) / (end.frames - start.frames);
     }
-    const most = await bytesPerFrame(large, 180);
+    await shows(large, sender, ({ height }) => height === 180);
     await hears(small, sender);
     await sender.run(() => here.sent.stream.getAudioTracks()[0]?.stop());
     assert.equal((await look(small, sender)).videoBytes, 0);
 
     await restyle(small, "height: 90px");
-    const least = await bytesPerFrame(small, 90);
-    assert.ok(most > least, `${most} and ${least} bytes a frame`);
+    // Congestion control starts low, and follows a busy machine. So the two are measured together, until it has risen.
+    await waitFor(() => Promise.all([bytesPerFrame(large, 180), bytesPerFrame(small, 90)]), {
+      until: ([most, least]) => most > least,
+      seconds: 2,
+      otherwise: "The larger picture has no more bytes a frame",
+    });
+    const ceilings = await sender.run(() =>
+      here.connections
+        .flatMap((connection) => connection.getSenders())
+        .filter(({ track }) => track?.kind === "video")
+        .map((video) => Number(video.getParameters().encodings[0]?.maxBitrate)),
+    );
+    assert.deepEqual(
+      ceilings.sort((one, other) => one - other),
+      [90, 180].map((height) => videoEncoding(CAMERA, height, 2).maxBitrate),
+    );
     assert.equal((await look(large, sender)).height, 180);
     await restyle(large, "height: 90px");
     await shows(large, sender, ({ height }) => height === 90);

@@ -27,7 +27,9 @@ for (const [way, html] of casesOf(Object.entries(WAYS_IN))) {
     }
     assert.deepEqual([...linesOf(first), ...linesOf(second)], []);
     if (way !== "tag") return;
-    const others = scripts().filter((name) => !VISITS["a viewer with a peer"].scripts.includes(name));
+    // A timer loads the advice if no byte has come from the peer by then.
+    const expected = [...VISITS["a viewer with a peer"].scripts, "rivulet-advice.js"];
+    const others = scripts().filter((name) => !expected.includes(name));
     assert.deepEqual(others, []);
 
     await first.page.evaluate('rivulet.addManifest("/rivulet.json")');
