@@ -38,7 +38,7 @@ async function start(
   const env = {
     ...process.env,
     FFMPEG_PATH: "/dev/null",
-    RIVULET_DEMO_GENERATED: await smallGallery(),
+    RIVULET_DEMO_GENERATED: variables.RIVULET_DEMO_GENERATED ?? (await smallGallery()),
     ...variables,
   };
   const child = spawn(process.execPath, ["scripts/start.ts", ...args], { cwd: root, env });
@@ -151,8 +151,8 @@ describe("npm start", () => {
     assert.match(output, /Live +streaming/);
   });
 
-  it("names the option it does not know, and the nearest one it does", async () => {
-    const { code, output } = await start(["--viewer", "3"]);
+  it("names the option it does not know, and the nearest one it does", async (t) => {
+    const { code, output } = await start(["--viewer", "3"], undefined, { RIVULET_DEMO_GENERATED: plant(t) });
     assert.equal(code, 2);
     assert.match(output, /--viewer\b.*--viewers/);
   });

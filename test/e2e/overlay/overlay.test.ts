@@ -122,28 +122,31 @@ fullTest(
   },
 );
 
-test("without super peers the overlay's script is loaded only for a search, which names what viewers have", async (t) => {
-  const stage = await openStage({ sizes: { [NAME]: SIZE, "alps-unseen.jpg": SIZE } });
-  t.after(() => stage.close());
-  await fetchAll(await stage.open(), [NAME]);
-  const asker = await stage.open();
-  await waitForStats(asker, ({ peers }) => peers.length === 1);
-  for (const name of ["network", "chain", "ipfs"])
-    assert.equal(stage.origin.log.bytes(`/sdk/rivulet-${name}.js`), 0);
-  const follower = await openTab(stage, asker, "/page.html");
-  assert.equal(await roleOf(follower), "follower");
-  for (const page of [asker.page, follower]) {
-    const found = await waitFor(() => search(page, "ALPS"), { until: (hits) => hits.length > 0 });
-    assert.deepEqual(
-      found.map(({ name }) => name),
-      [NAME],
-    );
-    assert.deepEqual(await search(page, " "), []);
-    for (const bad of [[], [5], ["a ".repeat(9)], ["a", 5], ["a", { limit: 51 }], ["a", { limt: 1 }]])
-      assert.equal(await search(page, ...bad), "bad-option");
-  }
-  assert.ok(stage.origin.log.bytes("/sdk/rivulet-network.js") > 0);
-});
+fullTest(
+  "without super peers the overlay's script is loaded only for a search, which names what viewers have",
+  async (t) => {
+    const stage = await openStage({ sizes: { [NAME]: SIZE, "alps-unseen.jpg": SIZE } });
+    t.after(() => stage.close());
+    await fetchAll(await stage.open(), [NAME]);
+    const asker = await stage.open();
+    await waitForStats(asker, ({ peers }) => peers.length === 1);
+    for (const name of ["network", "chain", "ipfs"])
+      assert.equal(stage.origin.log.bytes(`/sdk/rivulet-${name}.js`), 0);
+    const follower = await openTab(stage, asker, "/page.html");
+    assert.equal(await roleOf(follower), "follower");
+    for (const page of [asker.page, follower]) {
+      const found = await waitFor(() => search(page, "ALPS"), { until: (hits) => hits.length > 0 });
+      assert.deepEqual(
+        found.map(({ name }) => name),
+        [NAME],
+      );
+      assert.deepEqual(await search(page, " "), []);
+      for (const bad of [[], [5], ["a ".repeat(9)], ["a", 5], ["a", { limit: 51 }], ["a", { limt: 1 }]])
+        assert.equal(await search(page, ...bad), "bad-option");
+    }
+    assert.ok(stage.origin.log.bytes("/sdk/rivulet-network.js") > 0);
+  },
+);
 
 fullTest(
   "a page whose overlay script stalls uses its server meanwhile, and passes over a bad address",

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { casesOf } from "#test/support/full.ts";
 import { openPage, PAGES, type PageKind } from "./support/missing-apis.ts";
 
 // What Rivulet uses of the APIs that came after Chromium 53, and those that a browser's maker or user can turn off.
@@ -58,9 +57,9 @@ const FURTHER: Partial<Record<PageKind, readonly string[][]>> = {
   "prepared site": [OPTIONAL, ...each([...FOR_BOTH, ...FOR_FILES])],
 };
 
-for (const kind of casesOf(PAGES))
+for (const kind of PAGES)
   test(`${kind}: whichever API is missing, the page gets its video or its file, and no exception`, async (t) => {
     const visitWithout = await openPage(t, kind);
-    for (const apis of casesOf([...each(ON_EVERY_PAGE), ...(FURTHER[kind] ?? [])]))
+    for (const apis of [...each(ON_EVERY_PAGE), ...(FURTHER[kind] ?? [])])
       await t.test(`without ${apis.join(", ")}`, async () => assert.deepEqual(await visitWithout(apis), []));
   });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { SEGMENT } from "#sdk/platform/store/indexeddb-records.ts";
-import { fullTest } from "../../support/full.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { clearHttpCache, indexEntries, records, reloadWithStore } from "./support/browser-storage.ts";
@@ -27,35 +26,32 @@ async function twoViewers(t: TestContext, cacheControl?: string) {
   return { ...stage, alice, bob };
 }
 
-fullTest(
-  "a segment is one record, and is not downloaded again after a seek or a reload, with or without a peer",
-  async (t) => {
-    const { alice, bob, play, playFromPeers, request, downloads, visit, join } = await twoViewers(t);
-    assert.ok((await records(bob)).every((key) => key.startsWith(SEGMENT)));
-    for (const viewer of [alice, bob]) await play(viewer, [0, ...SHARED], 0);
-    await alice.page.close();
-    await waitForStats(bob, ({ peers }) => peers.length === 0);
-    await play(bob, [0, ...SHARED], 0);
+test("a segment is one record, and is not downloaded again after a seek or a reload, with or without a peer", async (t) => {
+  const { alice, bob, play, playFromPeers, request, downloads, visit, join } = await twoViewers(t);
+  assert.ok((await records(bob)).every((key) => key.startsWith(SEGMENT)));
+  for (const viewer of [alice, bob]) await play(viewer, [0, ...SHARED], 0);
+  await alice.page.close();
+  await waitForStats(bob, ({ peers }) => peers.length === 0);
+  await play(bob, [0, ...SHARED], 0);
 
-    await reloadWithStore(bob);
-    await play(bob, [0, ...SHARED], 0);
-    assert.deepEqual([downloads(), (await stats(bob)).storeBytes], [[], SHARED.length * SIZE]);
+  await reloadWithStore(bob);
+  await play(bob, [0, ...SHARED], 0);
+  assert.deepEqual([downloads(), (await stats(bob)).storeBytes], [[], SHARED.length * SIZE]);
 
-    await bob.page.reload();
-    await request(bob, 0, 0, 1);
-    const carol = await visit();
-    await join(carol);
-    await playFromPeers(carol, SHARED);
-    await untilReceived(carol, SHARED.length * SIZE);
-    assert.deepEqual([downloads(), complaints(bob, carol)], [[0], []]);
+  await bob.page.reload();
+  await request(bob, 0, 0, 1);
+  const carol = await visit();
+  await join(carol);
+  await playFromPeers(carol, SHARED);
+  await untilReceived(carol, SHARED.length * SIZE);
+  assert.deepEqual([downloads(), complaints(bob, carol)], [[0], []]);
 
-    await bob.page.evaluate("Rivulet.forget()");
-    await waitFor(() => bob.page.evaluate("indexedDB.databases().then((all) => all.length === 1)"));
-    assert.deepEqual(await records(bob), []);
-  },
-);
+  await bob.page.evaluate("Rivulet.forget()");
+  await waitFor(() => bob.page.evaluate("indexedDB.databases().then((all) => all.length === 1)"));
+  assert.deepEqual(await records(bob), []);
+});
 
-fullTest("a paused viewer seeds again after the tab was frozen", async (t) => {
+test("a paused viewer seeds again after the tab was frozen", async (t) => {
   const { alice, bob, playFromPeers, downloads, visit, join } = await twoViewers(t);
   await alice.page.close();
   const session = await bob.page.createCDPSession();
@@ -67,7 +63,7 @@ fullTest("a paused viewer seeds again after the tab was frozen", async (t) => {
   assert.deepEqual(downloads(), [0]);
 });
 
-fullTest("a new broadcast under old names replaces stale segments", async (t) => {
+test("a new broadcast under old names replaces stale segments", async (t) => {
   const { bob, play, publish } = await twoViewers(t, "no-cache");
   publish(numberedSegments([SIZE + 1, SIZE + 1, SIZE + 1, SIZE + 1], "second"));
   await bob.page.reload();
@@ -79,7 +75,6 @@ const ALL = [0, ...SHARED];
 
 for (const hasEngine of [false, true]) {
   const where = hasEngine ? "with an engine" : "without an engine";
-  const usualTest = hasEngine ? fullTest : test;
 
   /** Bob is alone, and comes back after the owner has done something. */
   async function returningViewer(t: TestContext) {
@@ -95,7 +90,7 @@ for (const hasEngine of [false, true]) {
     return { ...stage, reload };
   }
 
-  usualTest(`${where}, a take-down or a re-encode shows when the HTTP cache would show it`, async (t) => {
+  test(`${where}, a take-down or a re-encode shows when the HTTP cache would show it`, async (t) => {
     const { bob, cdn, play, request, publish, reload } = await returningViewer(t);
     publish(SECOND);
     await play(bob, ALL, undefined, numberedSegments(SIZES));
@@ -110,16 +105,13 @@ for (const hasEngine of [false, true]) {
     await play(bob, ALL);
   });
 
-  fullTest(
-    `${where}, a viewer who has seen the new version gets no old segment from the HTTP cache`,
-    async (t) => {
-      const { bob, play, publish } = await returningViewer(t);
-      publish(SECOND);
-      await play(bob, [2, 3, 0, 1], 0);
-    },
-  );
+  test(`${where}, a viewer who has seen the new version gets no old segment from the HTTP cache`, async (t) => {
+    const { bob, play, publish } = await returningViewer(t);
+    publish(SECOND);
+    await play(bob, [2, 3, 0, 1], 0);
+  });
 
-  fullTest(`${where}, nothing stored is played after Clear-Site-Data`, async (t) => {
+  test(`${where}, nothing stored is played after Clear-Site-Data`, async (t) => {
     const { bob, site, play, publish } = await returningViewer(t);
     await play(bob, ALL);
     publish(SECOND);

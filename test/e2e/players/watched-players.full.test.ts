@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { root } from "../../../scripts/root.ts";
 import { program } from "../../../scripts/setup/programs.ts";
-import { IN_PARALLEL, launchChromium } from "../../support/chromium.ts";
+import { IN_PARALLEL, launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
 import { launchFirefox } from "../../support/firefox.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
@@ -27,7 +27,8 @@ const SEGMENTS = 40;
 const EARLY_SEGMENTS = 5;
 
 const BROWSERS = {
-  Chromium: (profile: string) => launchChromium({ profile, args: IN_PARALLEL }),
+  Chromium: (profile: string) =>
+    launchChromium({ profile, args: [...IN_PARALLEL, ...WITHOUT_GPU], networkEnabled: false }),
   Firefox: (profile: string) => launchFirefox({}, profile),
 };
 

@@ -3,15 +3,14 @@ import { test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
 import { FAKE_DEVICE_PREFERENCES, launchFirefox } from "#test/support/firefox.ts";
-import { casesOf } from "#test/support/full.ts";
 import type { LoggedRequest } from "#test/support/test-origin.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { HEAD, mediaOf, openPreparedSite } from "./support/first-visit.ts";
 
 /** In this order, in one profile. Each has its own page and file, and is compared with `like` without Rivulet. */
 const VISITS = [
-  { name: "marked", attribute: "data-rivulet", like: "plain", isControlled: false },
   { name: "unmarked", attribute: "src", like: "plain", isControlled: false },
+  { name: "marked", attribute: "data-rivulet", like: "plain", isControlled: false },
   { name: "unmarked-later", attribute: "src", like: "plain", isControlled: true },
   { name: "marked-later", attribute: "data-rivulet", like: "plain", isControlled: true },
   { name: "cors-later", attribute: "crossorigin src", like: "cors", isControlled: true },
@@ -39,15 +38,12 @@ const until = (page: Page, state: string) =>
     seconds: 30,
   });
 
-for (const [browser, hosts] of casesOf(SETUPS))
+for (const [browser, hosts] of SETUPS)
   test(`${browser}, on ${hosts}: a lone visitor's film, seek and return leave the plain page's log`, async (t) => {
     const firefox = browser === "Firefox" ? await launchFirefox(FAKE_DEVICE_PREFERENCES) : undefined;
     t.after(() => firefox?.close());
     const hasCdn = hosts === "two hosts";
-    const names = [...casesOf(PLAIN), ...casesOf(VISITS)].flatMap((one) => [
-      one,
-      { ...one, name: `${one.name}-seek` },
-    ]);
+    const names = [...PLAIN, ...VISITS].flatMap((one) => [one, { ...one, name: `${one.name}-seek` }]);
     const files = names.flatMap(({ name, attribute }): [string, string | Uint8Array][] => [
       [`${name}.mp4`, mediaOf(t, "front.mp4")],
       [
@@ -101,7 +97,7 @@ for (const [browser, hosts] of casesOf(SETUPS))
     });
 
     const plain = new Map<string, unknown>();
-    for (const { name, like, isControlled } of casesOf(VISITS)) {
+    for (const { name, like, isControlled } of VISITS) {
       if (!plain.has(like)) plain.set(like, await logOf(like, ".plain.html"));
       if (isControlled) {
         const page = await site.visit("/empty.html", profile);

@@ -106,16 +106,21 @@ test("by the tags, hls.js passes a video from Firefox to Chromium 87 and back", 
   await assertPassedOn(t, stage, await serveTags(t, stage, BY_TAGS["hls.js"]), firefox.browser);
 });
 
-test("Shaka Player in one Chromium 87 gets a live stream from another", async (t) => {
-  const { channel, watch } = await openLive(t, CHANNELS["DASH with $Time$"], PLAYERS["Shaka Player"]);
-  const leader = await watch(undefined, (await openTv(t)).browser);
-  const follower = await watch(leader, (await openTv(t)).browser);
-  const step = async () => {
-    await channel.follow?.(Math.min(newestOf(leader), newestOf(follower)));
-    return follower.loads.filter(({ isPushed }) => isPushed).length >= 2;
-  };
-  await waitFor(step, { seconds: 60 });
-  await waitForStats(follower, ({ peerBytes }) => peerBytes > 0);
-  assert.ok(follower.loads.every(({ isCurrent }) => isCurrent));
-  assert.deepEqual(complaintsOf(leader, follower), []);
-});
+for (const [player, name] of [
+  ["Video.js", "an HLS ring"],
+  ["Shaka Player", "DASH with $Time$"],
+  ["dash.js", "DASH with $Time$"],
+] as const)
+  test(`${player} in one Chromium 87 gets a live stream from another`, async (t) => {
+    const { channel, watch } = await openLive(t, CHANNELS[name], PLAYERS[player]);
+    const leader = await watch(undefined, (await openTv(t)).browser);
+    const follower = await watch(leader, (await openTv(t)).browser);
+    const step = async () => {
+      await channel.follow?.(Math.min(newestOf(leader), newestOf(follower)));
+      return follower.loads.filter(({ isPushed }) => isPushed).length >= 2;
+    };
+    await waitFor(step, { seconds: 60 });
+    await waitForStats(follower, ({ peerBytes }) => peerBytes > 0);
+    assert.ok(follower.loads.every(({ isCurrent }) => isCurrent));
+    assert.deepEqual(complaintsOf(leader, follower), []);
+  });

@@ -3,7 +3,7 @@ import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Browser, Page } from "puppeteer-core";
 import type { MemberId, Room, RoomOptions } from "#sdk/room/api.ts";
-import { FAKE_DEVICES, IN_PARALLEL, launchChromium } from "../../../support/chromium.ts";
+import { FAKE_DEVICES, IN_PARALLEL, launchChromium, WITHOUT_GPU } from "../../../support/chromium.ts";
 import { openRoomStage, type RoomPage, type RoomStage } from "../../../support/pages/room-stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 import type { CallPage } from "./call-page.ts";
@@ -28,7 +28,11 @@ export interface CallStage {
 }
 
 /** Fake cameras draw 20 frames a second by default, however few a page asks for. */
-export const CHEAP_DEVICES = [...FAKE_DEVICES, "--use-fake-device-for-media-stream=device-count=3,fps=5"];
+export const CHEAP_DEVICES = [
+  ...FAKE_DEVICES,
+  ...WITHOUT_GPU,
+  "--use-fake-device-for-media-stream=device-count=3,fps=5",
+];
 
 export async function openCallStage(): Promise<CallStage> {
   const rooms = await openRoomStage([fileURLToPath(new URL("./call-page.ts", import.meta.url))]);
