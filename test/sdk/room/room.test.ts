@@ -142,6 +142,34 @@ fullTest("a sender keeps below the rate at which it would be taken for a flood",
   await world.until(() => other.heard.length === 4000, 2 * second);
 });
 
+test("a state is sent 20 times a second, and the latest always arrives, also after a pause", async () => {
+  const world = new SimRoom();
+  const [one, other] = await world.gather(2);
+  for (const last of [100, 200]) {
+    const seen = new Set<unknown>();
+    for (let count = last - 99; count <= last; count++) {
+      one.room.setState({ count });
+      await world.run(10);
+      seen.add(other.room.members.get(one.id)?.state.count);
+    }
+    await world.run(1 * second);
+    assert.ok(seen.size >= 18 && seen.size <= 22, `${seen.size} states`);
+    assert.deepEqual(other.room.members.get(one.id)?.state, { count: last });
+  }
+});
+
+test("leaving waits for pending messages for two seconds at most", async () => {
+  const world = new SimRoom();
+  const [one, other] = await world.gather(2);
+  other.sleep();
+  one.say("unconfirmed", other).catch(() => undefined);
+  let hasLeft = false;
+  void one.room.leave().then(() => (hasLeft = true));
+  await world.run(1900);
+  assert.equal(hasLeft, false);
+  await world.until(() => hasLeft, 200);
+});
+
 test("a listener that throws stops neither the others nor the room", async (context) => {
   const reported = context.mock.method(console, "error", () => {});
   const world = new SimRoom();

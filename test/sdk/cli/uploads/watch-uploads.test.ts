@@ -19,6 +19,7 @@ test("a file is complete when it has been quiet and has its final name", async (
   const [tracker, startMs] = [new UploadTracker(), Date.now()];
   assert.deepEqual(await completeIn(folder, tracker, startMs), []);
   appendFileSync(join(folder, "growing"), "b");
+  assert.deepEqual(await completeIn(folder, tracker, startMs + QUIET_MS - 1), []);
   assert.deepEqual(await completeIn(folder, tracker, startMs + QUIET_MS), ["done"]);
   assert.deepEqual(await completeIn(folder, tracker, startMs + 2 * QUIET_MS), ["done", "growing"]);
   assert.deepEqual(await completeIn(folder, new UploadTracker(), startMs + 3_600_000), ["done", "growing"]);

@@ -301,16 +301,21 @@ test("stored pieces are verified, not fetched, when their hashes arrive late", (
     assert.equal(sender.progress.uploadedBytes, sentBefore);
   }));
 
-test("a sender, and a receiver that seeds after it, each keep to `uploadBytesPerSecond`", (t) =>
+test("a sender, and a receiver that seeds after it, each keep to `uploadBytesPerSecond`, and progress is throttled", (t) =>
   inLab(async (lab) => {
     useVirtualTime(t);
     const limit = { uploadBytesPerSecond: SIZE / 5 };
     const sender = await lab.send({ "video.bin": someBytes(SIZE) }, limit);
     for (const source of ["sender", "receiver"]) {
       const startedAt = performance.now();
-      await (await lab.receive(sender.token, limit)).done;
+      const receiver = await lab.receive(sender.token, limit);
+      const progress = t.mock.fn();
+      receiver.on("progress", progress);
+      await receiver.done;
       const tookMs = performance.now() - startedAt;
       assert.ok(tookMs > 4000 && tookMs < 8000, `${tookMs} ms from the ${source}`);
+      // Four a second, and one for each change of state.
+      assert.ok(progress.mock.callCount() <= tookMs / 250 + 4, `${progress.mock.callCount()} events`);
       await sender.stop();
     }
   }));
