@@ -165,7 +165,8 @@ function watchMessages(t: TestContext, clock: VirtualClock): void {
 /** Jobs of the thread pool end in any order. Hashing and gzip run on this thread instead, and the clock waits for others. */
 function replaceThreadPool(t: TestContext, clock: VirtualClock): void {
   const { subtle } = crypto;
-  for (const name of ["importKey", "sign", "verify"] as const) {
+  const keyJobs = ["importKey", "exportKey", "generateKey", "deriveBits"] as const;
+  for (const name of [...keyJobs, "sign", "verify", "encrypt", "decrypt"] as const) {
     const real = subtle[name].bind(subtle) as (...given: unknown[]) => Promise<unknown>;
     replaceFor(t, subtle, { [name]: (...given: unknown[]) => clock.holdFor(real(...given)) });
   }
