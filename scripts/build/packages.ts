@@ -78,7 +78,8 @@ export async function buildModules(outDir: string) {
     ...SHARED_CHUNKS,
     plugins: [...browser.plugins, importBuiltScripts],
     define: { ...define, BigInt: "toBigInt" },
-    entryPoints: present(SDK_MODULES),
+    // As an entry the panel gets a chunk of its own, which bundlers leave out unless an app imports `panel`.
+    entryPoints: present({ ...SDK_MODULES, "chunks/panel": `${SDK}/entries/panel-script.ts` }),
     outdir: outDir,
   });
   // No chunk has side effects. A page without a bundler would download these for nothing, and esbuild warns of each.
@@ -160,7 +161,6 @@ export const TYPE_ENTRIES = {
       ]),
     ),
     rivulet: `${SDK}/entries/script-declarations.ts`,
-    "rivulet-engine": `${SDK}/entries/engine-script.ts`,
     "rivulet-sw": `${SDK}/site/service-worker/service-worker.ts`,
     ...PLAYER_SCRIPTS,
     "rivulet-hls": `${SDK}/entries/hls-script-declarations.ts`,

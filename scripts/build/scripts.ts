@@ -21,32 +21,29 @@ export const ROOM_SCRIPTS = {
   "rivulet-call": `${SDK}/room/call/script.ts`,
 };
 
-/* The modules that load on demand, `rivulet-NAME.js`, with their entries. */
-
-/** `rivulet-engine.js` has these too. */
-const PARTS = {
-  site: "entries/site-script.ts",
-  viewer: "entries/viewer-script.ts",
-  core: "entries/core-script.ts",
-  worker: "entries/worker-script.ts",
-  stored: "page/stored-segments.ts",
+export const EXTENSIONS = {
+  chain: "video/chain/index.ts",
+  ipfs: "ipfs/index.ts",
+  network: "serverless/index.ts",
 };
-/** These load before it, so `rivulet.js` has their hashes. */
-const EARLY = {
+
+/** The modules that `rivulet.js` loads on demand, `rivulet-NAME.js`, with their entries. It has their hashes. */
+const ON_DEMAND = {
   advice: "page/advice/index.ts",
   beacon: "entries/beacon-script.ts",
   diagnosis: "page/diagnosis.ts",
   spill: "page/presence/spill.ts",
   "waiting-reports": "client/stats/waiting-reports.ts",
   watched: "video/watched/index.ts",
+  site: "entries/site-script.ts",
+  viewer: "entries/viewer-script.ts",
+  core: "entries/core-script.ts",
+  worker: "entries/worker-script.ts",
+  stored: "page/stored-segments.ts",
+  native: "site/native-hls/index.ts",
+  panel: "entries/panel-script.ts",
+  ...EXTENSIONS,
 };
-export const EXTENSIONS = {
-  chain: "video/chain/index.ts",
-  ipfs: "ipfs/index.ts",
-  network: "serverless/index.ts",
-};
-/** These load after it, and it has their hashes. */
-const LATE = { native: "site/native-hls/index.ts", panel: "entries/panel-script.ts", ...EXTENSIONS };
 /** Only `@rivulet/sdk/lazy` loads these. */
 const FOR_APPS = { app: "entries/app-script.ts", forget: "site/forget.ts" };
 
@@ -56,7 +53,7 @@ export const importBuiltScripts: Plugin = {
   setup: (bundler) =>
     bundler.onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
       if (kind !== "dynamic-import") return undefined;
-      const scripts = Object.entries({ ...PARTS, ...EARLY, ...LATE, ...FOR_APPS });
+      const scripts = Object.entries({ ...ON_DEMAND, ...FOR_APPS });
       const [name] = scripts.find(([, entry]) => join(root, SDK, entry) === join(resolveDir, path)) ?? [];
       return name ? { path: `./rivulet-${name}.js`, external: true } : undefined;
     }),
@@ -74,31 +71,23 @@ const classic = (entries: Record<string, string>): Script[] =>
 export async function buildScripts(outDir: string) {
   await mkdir(outDir, { recursive: true });
   const write = (scripts: Script[]) => Promise.all(scripts.map((script) => writeSmall(outDir, script)));
-  const [parts, early, late, standalone] = await Promise.all([
-    write(modules({ ...PARTS, ...FOR_APPS })),
-    write(modules(EARLY)),
-    write(modules(LATE)),
+  const [onDemand, forApps, standalone] = await Promise.all([
+    write(modules(ON_DEMAND)),
+    write(modules(FOR_APPS)),
     write([
       ...classic({ ...PLAYER_SCRIPTS, "rivulet-early": `${SDK}/entries/early-script.ts` }),
       // Classic, so that a site's own Service Worker can import it.
       ...classic({ "rivulet-sw": `${SDK}/site/service-worker/service-worker.ts`, ...ROOM_SCRIPTS }),
     ]),
   ]);
-  const whole = await writeSmall(outDir, {
-    name: "rivulet-engine.js",
-    entry: `${SDK}/entries/whole-script.ts`,
-    format: "esm",
-    // As a string: for an object, esbuild would add an initializer call to each of the modules.
-    define: { BUILT_HASHES: JSON.stringify(JSON.stringify(hashesOf(late))) },
-  });
-  const hashes = hashesOf([whole, ...early]);
+  const hashes = hashesOf(onDemand);
   const built = {
     query: `?${sha256(JSON.stringify(hashes), "hex").slice(0, 8)}`,
     hashes,
   };
   const first: Script = { name: "rivulet.js", entry: `${SDK}/entries/script.ts`, format: "iife" };
   const script = await writeSmall(outDir, { ...first, define: { BUILT_SCRIPTS: JSON.stringify(built) } });
-  return [script, ...early, ...parts, whole, ...late, ...standalone];
+  return [script, ...onDemand, ...forApps, ...standalone];
 }
 
 /** `<rivulet-share>`. It looks for its worker beside itself, and has the worker's code for where that is missing. */

@@ -31,8 +31,9 @@ export function apiPages(): Record<string, string[]> {
     ...describe(entries.flatMap((entry) => take(sourceOf(entry)))),
   ];
   const main = sourceOf(".");
-  // Each entry's class only passes its bundle to this one.
-  const first = [...take(`${SDK}/client/rivulet.ts`, ["Rivulet"]), ...take(main, ["RivuletEvents"])];
+  // Each entry's class only passes its loader to this one.
+  const base = declarationOf(`${SDK}/page/base-rivulet.ts`, "BaseRivulet");
+  const first: Named[] = [["Rivulet", base], ...take(main, ["RivuletEvents"])];
   for (const entry of [".", "./lazy"]) take(sourceOf(entry), ["Rivulet"]);
   return {
     stats: [
@@ -50,7 +51,6 @@ export function apiPages(): Record<string, string[]> {
       "`rivulet.js` sets `window.Rivulet`, a `RivuletGlobal`. `rivulet-hls.js`, `rivulet-room.js` and `rivulet-call.js` set `rivuletHls`, `RivuletRoom` and `RivuletCall`, with the functions of their modules. `rivulet-panel.js` exports `openPanel`. Other scripts' exports are internal.",
       ...inFull([
         ...take(`${SDK}/page/global.ts`, ["RivuletGlobal"]),
-        ...take(`${SDK}/page/shared-rivulet.ts`, ["SharedRivulet"]),
         ...take(`${SDK}/panel/index.ts`).filter(([name]) => name !== "version"),
       ]),
     ],

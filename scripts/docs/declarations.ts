@@ -14,13 +14,12 @@ const PRIMITIVE = /^((string|number|boolean)( \| undefined)?|)$/;
 const MINOR = new Set(
   `AudienceSelection AudienceStatus BackplaneEvents DashPlayer LibraryEntry Line MemoryHub MessageInfo PanelSource PeerStats
   PlayerState ResourceStats RivuletOptions RoomLink SearchHit SegmentDetails SegmentSource ShakaLibrary ShakaPlayer SharedFile
-  SharedRivulet ShareLink SharePeer SignalingStats Surroundings VideojsLibrary VideojsPlayer`.split(/\s+/),
+  ShareLink SharePeer SignalingStats Surroundings VideojsLibrary VideojsPlayer`.split(/\s+/),
 );
 const MAX_INLINE_MEMBERS = 6;
 
-/** Members of `Rivulet` for its own scripts and player integrations. They are only named. */
-const PLUMBING =
-  /^(authHeaders|availability|bypassed|catalogue|had|keep|measured|needManifest|pausePrefetch|prefetchFor|seedTrack|unsaved|used)$/;
+/** Members of `Rivulet` for player integrations. They are only named. */
+const PLUMBING = /^(authHeaders|bypassed|keep|pausePrefetch)$/;
 
 /** Functions, then a section for each type whose members have comments, then the other types. */
 export function described(declarations: readonly Named[]): string[] {
@@ -67,15 +66,10 @@ function signatureOf(name: string, node: ts.Node): string {
   if (members.length > 0 && members.length <= MAX_INLINE_MEMBERS) return `${name} {${members.join(", ")}}`;
   const head = `${node.getText().startsWith("static ") ? "static " : ""}${name}${optionalMark(node)}`;
   const isCalled = ts.isFunctionLike(node) && !ts.isGetAccessor(node);
-  const parameters = isCalled ? `(${node.parameters.filter(isPublic).map(parameterOf).join(", ")})` : "";
+  const parameters = isCalled ? `(${node.parameters.map(parameterOf).join(", ")})` : "";
   const type = typeOf(node);
   const isShown = !(isCalled ? NO_RESULT : PRIMITIVE).test(type) && type.length <= MAX_TYPE_LENGTH;
   return head + parameters + (isShown ? `${ts.isTypeAliasDeclaration(node) ? " =" : ":"} ${type}` : "");
-}
-
-/** Entries pass the bundle, not users. */
-function isPublic(node: ts.ParameterDeclaration): boolean {
-  return typeOf(node) !== "Bundle";
 }
 
 function parameterOf(node: ts.ParameterDeclaration): string {

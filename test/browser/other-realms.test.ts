@@ -44,7 +44,7 @@ describe("Values that a frame made", () => {
     const source: SegmentSource = { fetch: async () => new Response("segment"), line: undefined };
     const lazy = lazySource(frame.Promise.resolve(source));
     await new Promise((resolve) => setTimeout(resolve));
-    equal(await (await lazy.fetch(`${SITE}1.ts`)).text(), "segment");
+    equal(lazy(), source);
   });
 
   it(

@@ -14,7 +14,6 @@ import { root } from "../../scripts/root.ts";
  */
 
 const folder = join(root, "packages/sdk/dist");
-const EXTENSIONS = ["chain", "ipfs", "network"];
 
 for (const [visit, { scripts, budget }] of Object.entries(VISITS))
   test(`the visit "${visit}" downloads at most ${budget} bytes`, async (t) => {
@@ -24,9 +23,9 @@ for (const [visit, { scripts, budget }] of Object.entries(VISITS))
     assert.ok(bytes <= budget, `There are ${bytes} bytes.`);
   });
 
-test("the build writes at most 28 scripts", async () => {
+test("the build writes at most 27 scripts", async () => {
   const scripts = (await readdir(folder)).filter((name) => /^rivulet.*\.js$/.test(name));
-  assert.ok(scripts.length <= 28, scripts.join(", "));
+  assert.ok(scripts.length <= 27, scripts.join(", "));
 });
 
 test("the scripts for tags are ASCII, so that they work on a page of any encoding", async () => {
@@ -34,9 +33,8 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
     assert.ok(isAscii(await readFile(join(folder, `rivulet${name}.js`))), `rivulet${name}.js`);
 });
 
-/** What a feature adds to a visit. `engine` replaces the parts under SRI. */
+/** What a feature adds to a visit. */
 const BUDGETS = {
-  engine: 194_200,
   sw: 24_300,
   early: 6_950,
   stored: 7_400,
@@ -82,12 +80,12 @@ for (const [name, limit, read] of [
     assert.ok(length <= limit, `It has ${length} bytes.`);
   });
 
-test("rivulet.js has the engine's hash, and the engine those of the scripts that load after it", async () => {
-  for (const name of ["engine", "native", "panel", ...EXTENSIONS]) {
-    const loader = await readFile(
-      join(folder, name === "engine" ? "rivulet.js" : "rivulet-engine.js"),
-      "utf8",
-    );
+test("rivulet.js has the hash of each script that it may load", async () => {
+  const loader = await readFile(join(folder, "rivulet.js"), "utf8");
+  const standalone = /^(hls|videojs|early|sw|room|call|share|share-worker|app|forget)$/;
+  const names = (await readdir(folder)).flatMap((file) => /^rivulet-(.*)\.js$/.exec(file)?.[1] ?? []);
+  assert.ok(names.includes("core"));
+  for (const name of names.filter((one) => !standalone.test(one))) {
     const hash = await crypto.subtle.digest("SHA-256", await readFile(join(folder, `rivulet-${name}.js`)));
     assert.ok(loader.includes(Buffer.from(hash).toString("base64")), name);
   }
@@ -122,6 +120,15 @@ test("a bundle of @rivulet/sdk/lazy leaves the engine to later, and has all expo
   };
   const [whole, lazy] = [await bundled("@rivulet/sdk"), await bundled("@rivulet/sdk/lazy")];
   t.diagnostic(`${lazy.bytes} instead of ${whole.bytes} bytes compressed`);
-  assert.deepEqual([whole.later, lazy.exports], [0, [...(whole.exports ?? []), "forget", "panel"]]);
+  assert.deepEqual([whole.later, lazy.exports], [0, whole.exports]);
   assert.ok(lazy.bytes * 10 < whole.bytes);
+});
+
+test("a bundle of @rivulet/sdk has the panel only if it imports it", async () => {
+  const hasPanel = async (names: string) => {
+    const stdin = { contents: `export { ${names} } from "@rivulet/sdk";`, resolveDir: root };
+    const { outputFiles } = await build({ stdin, bundle: true, format: "esm", write: false });
+    return outputFiles[0]?.text.includes("Rivulet-Statistik");
+  };
+  assert.deepEqual([await hasPanel("Rivulet"), await hasPanel("Rivulet, panel")], [false, true]);
 });

@@ -103,7 +103,7 @@ test("rivulet.js finds its engine when webpack has bundled it", async (t) => {
   const folder = await projectWithTools(t, {
     "main.js": 'import "@rivulet/sdk/rivulet.js";',
     "dist/index.html": html(
-      `src="/main.js" data-signal="${stage.signalUrl}" data-manifest="${url}/rivulet.json" data-engine="${url}/sdk/rivulet-engine.js"`,
+      `src="/main.js" data-signal="${stage.signalUrl}" data-manifest="${url}/rivulet.json" data-engine="${url}/sdk/"`,
     ),
   });
   assert.doesNotMatch(await typeIn(folder, `npx ${WEBPACK}`), /warning/i);

@@ -49,11 +49,10 @@ const PROGRAMS = {
     import * as hls from "@rivulet/sdk/rivulet-hls.js";
     import * as serviceWorker from "@rivulet/sdk/rivulet-sw.js";
     import * as shareWorker from "@rivulet/sdk/rivulet-share-worker.js";
-    import * as engine from "@rivulet/sdk/rivulet-engine.js";
     import { openPanel } from "@rivulet/sdk/rivulet-panel.js";
     import type * as sdk from "@rivulet/sdk";
 
-    export const oneClass: typeof sdk.Rivulet = engine.Rivulet;
+    export const oneClass: sdk.Rivulet | undefined = window.Rivulet.current;
     export const stats: sdk.RivuletStats | undefined = window.Rivulet.current?.stats;
     openPanel(new Rivulet.Rivulet({ signal: "/signal", manifest: "/rivulet.json" }), { language: "de" }).close();
     // @ts-expect-error

@@ -29,7 +29,7 @@ async function fetchFromPeer(
 ): Promise<Transfer | undefined> {
   // The engine leaves a missing or slow peer for the origin, which does not send the file. A slow device gets more tries.
   for (; !signal.aborted; await sleep(RETRY_MS)) {
-    if ((await rivulet.availability(url, 0, FILE_BYTES)) === "none") continue;
+    if (rivulet.stats.peers.length === 0) continue;
     const bytes = await sizeOfBody(rivulet.fetch(url, { signal })).catch(() => 0);
     // The engine hands over only pieces whose hashes match the manifest.
     const { peerBytes, originBytes } = rivulet.stats;

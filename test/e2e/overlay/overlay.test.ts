@@ -177,18 +177,14 @@ fullTest("a site that lacks the overlay's script is told so once, and keeps work
   const silent = await startUdpForwarder();
   t.after(silent.close);
   const { origin } = stage;
-  const engine = await (await fetch(`${origin.url}/sdk/rivulet-engine.js`)).arrayBuffer();
-  origin.files.set("/rivulet-engine.js", new Uint8Array(engine));
+  origin.faults.set("/sdk/rivulet-network.js", { status: 404 });
   for (const [signal, state] of [
     [`data-signal="${stage.signalUrl}"`, "running"],
     ["", "origin-only"],
   ]) {
     origin.files.set(
       "/lacking.html",
-      serverlessPage(
-        [`${OWN_HOST}:${silent.port}/${"A".repeat(43)}`],
-        `data-engine="/rivulet-engine.js" ${signal}`,
-      ),
+      serverlessPage([`${OWN_HOST}:${silent.port}/${"A".repeat(43)}`], signal),
     );
     const viewer = await stage.open("/lacking.html");
     assertRight(stage, await fetchAll(viewer, [NAME]));

@@ -39,15 +39,11 @@ const PLAYERS = {
     `<script src="/npm/hls.js/dist/hls.min.js"></script>${TAG}<script src="/rivulet-hls.js"></script>`,
     hls("{}"),
   ],
-  "hls.js with a Rivulet that loads after the first frame": [
+  "hls.js with a module": [
     '<script src="/npm/hls.js/dist/hls.min.js"></script>',
     `import { rivuletHls } from "/hls.js";
-    const load = async () => {
-      while (!own.playing) await new Promise((resolve) => setTimeout(resolve, 50));
-      const { Rivulet } = await import("/index.js");
-      return (window.rivulet = new Rivulet({ signal: "wss://signal.example" }));
-    };
-    ${hls("rivuletHls(load())")}`,
+    ${MODULE}
+    ${hls("rivuletHls(rivulet)")}`,
   ],
   "Shaka Player": [
     '<script src="/npm/shaka-player/dist/shaka-player.compiled.js"></script>',

@@ -111,29 +111,18 @@ fullTest("native HLS in a shadow root is measured, with the decoders' bit rate",
   assertBetween(bitrate, actual / 2, actual * 2);
 });
 
-const WAITING_PLAYER = `<script src="/npm/hls.js/dist/hls.min.js"></script><script type="module">
-  import { rivuletHls } from "/hls.js";
-  const hls = new Hls(rivuletHls(new Promise(() => {})));
-  hls.loadSource("${CDN}/long-video.m3u8");
-  hls.attachMedia(early);
-</script>`;
-
 for (const [engine, then] of [
   ["without", "true"],
   ["with", "Rivulet.current.ready"],
 ])
-  for (const [player, script] of [
-    ["an element", ""],
-    ["a player that waits for a promise", WAITING_PLAYER],
-  ])
-    fullTest(`a start of ${player} from before consent is not counted, ${engine} an engine`, async (t) => {
-      const stage = await openQualityStage(t);
-      const { page } = await stage.visit(`${TAG.replace("></", ' data-consent="required"></')}
-    <video id="early" muted autoplay loop ${script ? "" : `src="${CDN}/whole.mp4"`}></video>${script}`);
-      await until(page, "early.played.length > 0 && early.currentTime > 0.5");
-      await page.evaluate(`Rivulet.allow(); ${then}`);
-      assert.equal((await readUntil(page, ({ playedMs }) => playedMs > 0)).starts, 0);
-    });
+  fullTest(`a start from before consent is not counted, ${engine} an engine`, async (t) => {
+    const stage = await openQualityStage(t);
+    const { page } = await stage.visit(`${TAG.replace("></", ' data-consent="required"></')}
+    <video id="early" muted autoplay loop src="${CDN}/whole.mp4"></video>`);
+    await until(page, "early.played.length > 0 && early.currentTime > 0.5");
+    await page.evaluate(`Rivulet.allow(); ${then}`);
+    assert.equal((await readUntil(page, ({ playedMs }) => playedMs > 0)).starts, 0);
+  });
 
 fullTest("of two instances, only the one that was given an element counts it", async (t) => {
   const stage = await openQualityStage(t);

@@ -14,10 +14,6 @@ const BYTES = SEGMENTS.length * SEGMENT_BYTES;
 const NO_WEBRTC = "<script>delete window.RTCPeerConnection</script>";
 const PLAIN_HTTP = '<script>Object.defineProperty(crypto, "subtle", {})</script>';
 const OPTIONS = '{ signal: "SIGNAL" }';
-const WAYS = {
-  ...WAYS_IN,
-  bundle: (options: string) => WAYS_IN.module(options).replace("lazy.js", "index.js"),
-};
 const tagWith = (attributes: string) =>
   `<script src="/sdk/rivulet.js" data-signal="SIGNAL" ${attributes}></script><script>rivulet = Rivulet.current</script>`;
 
@@ -46,7 +42,7 @@ for (const [way, name, before, code, cause] of casesOf([...CASES]))
   test(`a ${way}'s page ${name} reports its bytes, joins no swarm and is in no comparison`, async (t) => {
     const { visit, scripts, server, counted } = await openSite(t);
     server.setPolicies({ "*": { controlPercent: 50 } });
-    const viewer = await visit(before + WAYS[way](OPTIONS));
+    const viewer = await visit(before + WAYS_IN[way](OPTIONS));
     await play(viewer);
     await counted(BYTES);
     await play(viewer);
@@ -71,7 +67,7 @@ for (const [way, name, before, code, cause] of casesOf([...CASES]))
 for (const way of ["tag", "module"] as const)
   fullTest(`a ${way}'s page whose engine does not load counts each byte once, as one visit`, async (t) => {
     const { visit, counted } = await openSite(t);
-    const viewer = await visit(WAYS[way](OPTIONS), async (page) => {
+    const viewer = await visit(WAYS_IN[way](OPTIONS), async (page) => {
       await page.setRequestInterception(true);
       page.on("request", (request) =>
         /rivulet-(viewer|engine|core)/.test(request.url()) ? request.abort() : request.continue(),
@@ -102,8 +98,8 @@ fullTest(
     const { visit, counted } = await openSite(t);
     const gpc = `${NO_WEBRTC}<script>navigator.globalPrivacyControl = true</script>`;
     const asked = await visit(NO_WEBRTC + tagWith('data-consent="required"'));
-    const viewers = [asked, await visit(NO_WEBRTC + WAYS.tag('{ signal: "SIGNAL", meterd: "no-peers" }'))];
-    for (const way of Object.values(WAYS)) viewers.push(await visit(gpc + way(OPTIONS)));
+    const viewers = [asked, await visit(NO_WEBRTC + WAYS_IN.tag('{ signal: "SIGNAL", meterd: "no-peers" }'))];
+    for (const way of Object.values(WAYS_IN)) viewers.push(await visit(gpc + way(OPTIONS)));
     for (const viewer of viewers) await play(viewer);
     await sleep(2 * BEGIN_MS);
     for (const { page } of viewers) assert.equal(await page.evaluate("sockets.length"), 0);
@@ -116,7 +112,7 @@ fullTest(
 
 fullTest("such a page closes its socket if the server takes no reports", async (t) => {
   const { visit } = await openSite(t, 0);
-  const viewer = await visit(NO_WEBRTC + WAYS.tag(OPTIONS));
+  const viewer = await visit(NO_WEBRTC + WAYS_IN.tag(OPTIONS));
   await play(viewer);
   await until(viewer, "sockets[0]?.readyState === WebSocket.CLOSED");
   assert.deepEqual(await typesSent(viewer), ["hello"]);

@@ -143,7 +143,7 @@ describe("the engine's worker", () => {
 
   fullTest("runs a module's engine where the option names its script", async () => {
     const options = { signal: stage.signalUrl, manifest: "/rivulet.json", patienceMs: 60_000 };
-    const given = JSON.stringify({ ...options, engineWorker: "/sdk/rivulet-engine.js" });
+    const given = JSON.stringify({ ...options, engineWorker: "/sdk/rivulet-worker.js" });
     const html = `<!doctype html>${COUNTER}<script type="module">import { Rivulet } from "/sdk/index.js";
       window.Rivulet = { current: new Rivulet(${given}) };</script>`;
     stage.origin.files.set("/module.html", Buffer.from(html));
@@ -172,7 +172,7 @@ describe("the engine's worker", () => {
       "<script",
       `${COUNTER}<script`,
     );
-    stage.origin.files.set("/late.js", Buffer.from(built("rivulet-engine.js")));
+    stage.origin.files.set("/late.js", Buffer.from(built("rivulet-worker.js")));
     stage.origin.files.set("/late.html", Buffer.from(html));
     const viewer = await stage.open("/late.html");
     await viewer.page.evaluate("Rivulet.current.ready.then(() => {})");
@@ -194,7 +194,7 @@ describe("the engine's worker", () => {
   fullTest("is not started for a tag with integrity or a nonce, unless the tag asks for it", async () => {
     const integrity = `integrity="sha256-${createHash("sha256").update(built("rivulet.js")).digest("base64")}"`;
     for (const attribute of [integrity, 'nonce="abc"']) await assertInPage(await open(attribute));
-    const asking = await open(`${integrity} data-engine-worker="/sdk/rivulet-engine.js"`);
+    const asking = await open(`${integrity} data-engine-worker="/sdk/rivulet-worker.js"`);
     assertRight(stage, await fetchAll(asking, ["b.bin"]));
     assert.deepEqual(await workOf(asking), NO_WORK);
   });

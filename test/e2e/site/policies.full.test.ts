@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
-import type { Rivulet } from "#sdk/client/rivulet.ts";
+import type { Client } from "#sdk/client/client.ts";
 import type { RivuletStats } from "#sdk/client/stats/statistics.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
@@ -17,7 +17,7 @@ interface Watched {
   readonly connection: EventTarget & { metered: boolean };
 }
 
-declare const window: { readonly watched: Watched; readonly Rivulet: { readonly current: Rivulet } };
+declare const window: { readonly watched: Watched; readonly Rivulet: { readonly current: Client } };
 
 async function watch(page: Page): Promise<void> {
   await page.evaluateOnNewDocument(() => {
@@ -123,7 +123,7 @@ describe("pages whose owner has policies", () => {
 
   it("report no peers from the moment that they leave, with the engine in a worker", async () => {
     const options = { signal: stage.signalUrl, manifest: "/rivulet.json", metered: "no-peers" };
-    const given = JSON.stringify({ ...options, patienceMs: 60_000, engineWorker: "/sdk/rivulet-engine.js" });
+    const given = JSON.stringify({ ...options, patienceMs: 60_000, engineWorker: "/sdk/rivulet-worker.js" });
     const html = `<!doctype html><script type="module">import { Rivulet } from "/sdk/index.js";
       window.Rivulet = { current: new Rivulet(${given}) };</script>`;
     stage.origin.files.set("/module.html", Buffer.from(html));

@@ -37,7 +37,6 @@ const serve = (host: TestOrigin, path: string, text: string) => host.files.set(p
 const options = () => `data-signal="${stage.signalUrl}" data-manifest="/rivulet.json"`;
 const tag = (attributes = "", src = `${cdn.url}/rivulet.js`) =>
   `<script src="${src}" ${options()} ${attributes}></script>`;
-const whole = () => `data-engine="${cdn.url}/rivulet-engine.js"`;
 const policy = (text: string) => `<meta http-equiv="Content-Security-Policy" content="${text}">`;
 const consoleLines = () => viewer.console.slice(earlierLines);
 const complaints = () => consoleLines().filter((line) => line.startsWith("[rivulet]"));
@@ -102,16 +101,16 @@ describe("rivulet.js", () => {
   for (const [name, browser, start] of casesOf(BROWSERS)) {
     it(`with integrity loads the engine and the panel by one request each, in ${name}`, async () => {
       await assertWorks(start + tag(CHECKED), browser());
-      for (const path of ["/rivulet-engine.js", "/rivulet-panel.js"])
+      for (const path of ["/rivulet-site.js", "/rivulet-core.js", "/rivulet-worker.js", "/rivulet-panel.js"])
         assert.equal(cdn.log.requests(path).length, 1, path);
     });
 
     it(`with integrity runs no changed engine or panel, and the origin serves the page, in ${name}`, async () => {
-      tamperWith("rivulet-engine.js");
+      tamperWith("rivulet-worker.js");
       tamperWith("rivulet-panel.js");
       assert.match(
         await open(start + tag(CHECKED), browser()),
-        /rivulet-engine\.js\S* did not load. Copy .* unmodified/,
+        /rivulet-worker\.js\S* did not load. Copy .* unmodified/,
       );
       assert.equal(await opensPanel(), false);
       assertRight(stage, await fetchAll(viewer, ["a.bin"]));
@@ -120,7 +119,7 @@ describe("rivulet.js", () => {
   }
 
   fullTest("with integrity refuses an engine of which one byte is changed", async () => {
-    serve(cdn, "/rivulet-engine.js", built("rivulet-engine.js").replace(/\n$/, " "));
+    serve(cdn, "/rivulet-core.js", built("rivulet-core.js").replace(/\n$/, " "));
     assert.match(await open(tag(CHECKED)), /unmodified/);
   });
 
@@ -137,15 +136,13 @@ describe("rivulet.js", () => {
       assertRight(stage, await fetchAll(viewer, ["a.bin"]));
     });
 
-  fullTest("in a viewer's page with data-engine does not request rivulet-waiting-reports.js", async () => {
-    const outcome = await open(`<script src="${cdn.url}/rivulet.js" ${whole()}></script><script>
+  fullTest("with integrity loads only a viewer's scripts in a viewer's page", async () => {
+    const outcome = await open(`<script src="${cdn.url}/rivulet.js" ${CHECKED}></script><script>
       own = new Rivulet.Rivulet({ signal: "${stage.signalUrl}" });
       own.measure(document.createElement("video"));
       own.ready</script>`);
-    assert.deepEqual(
-      [outcome, cdn.log.requests("/rivulet-waiting-reports.js"), complaints()],
-      ["running", [], []],
-    );
+    const requests = ["viewer", "site", "core"].map((name) => cdn.log.requests(`/rivulet-${name}.js`).length);
+    assert.deepEqual([outcome, requests, complaints()], ["running", [1, 0, 0], []]);
   });
 
   fullTest("finds its scripts from the short address that jsDelivr serves itself", async () => {
@@ -159,11 +156,9 @@ describe("rivulet.js", () => {
     await assertWorks(tag(CHECKED, `${cdn.url}/npm/@rivulet/sdk@0`));
   });
 
-  fullTest("finds a renamed engine by data-engine, also when it is renamed itself", async () => {
+  fullTest("finds its scripts by data-engine when it is renamed itself", async () => {
     serve(stage.origin, "/p2p.js", built("rivulet.js"));
-    serve(cdn, "/engine.3fa9.js", built("rivulet-engine.js"));
-    await assertWorks(tag(`data-engine="${cdn.url}/engine.3fa9.js"`, "/p2p.js"));
-    assert.equal(cdn.log.requests("/rivulet-engine.js").length, 0);
+    await assertWorks(tag(`data-engine="${cdn.url}/rivulet-engine.js"`, "/p2p.js"));
   });
 
   for (const [where, start] of [
@@ -172,14 +167,14 @@ describe("rivulet.js", () => {
   ])
     fullTest(`joined ${where} into a site's own file leaves the site's code as it is`, async () => {
       serve(stage.origin, "/all.js", `${start}${built("rivulet.js")}undeclared = 1`);
-      await assertWorks(tag('data-engine="sdk/rivulet-engine.js"', "/all.js"));
+      await assertWorks(tag('data-engine="sdk"', "/all.js"));
       assert.equal(await viewer.page.evaluate("undeclared"), 1);
     });
 
   for (const type of ["text/javascript", "module"])
     fullTest(`works inside the page itself, as ${type}`, async () => {
       await assertWorks(
-        `<script type="${type}" ${options()} data-engine="/sdk/rivulet-engine.js">${built("rivulet.js")}</script>`,
+        `<script type="${type}" ${options()} data-engine="/sdk/">${built("rivulet.js")}</script>`,
       );
     });
 
@@ -228,7 +223,7 @@ describe("rivulet.js", () => {
 
   fullTest("gives its nonce and data-engine to an instance that the page makes", async () => {
     const outcome = await open(`${policy("script-src 'nonce-abc'")}
-      <script nonce="abc" src="${cdn.url}/rivulet.js" data-engine="/sdk/rivulet-engine.js"></script>
+      <script nonce="abc" src="${cdn.url}/rivulet.js" data-engine="/sdk/"></script>
       <script nonce="abc">own = new Rivulet.Rivulet({ signal: "${stage.signalUrl}", manifest: "/rivulet.json" })</script>`);
     assert.deepEqual([outcome, consoleLines()], ["running", []]);
   });

@@ -5,11 +5,11 @@ import type { Environment } from "#sdk/client/environment.ts";
 import type { CallerInit } from "#sdk/client/http.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
 import { pageNotes } from "#sdk/client/page-notes.ts";
-import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { deferred, sleep } from "#sdk/platform/timers.ts";
+import type { TestRivulet } from "#test/support/client/test-rivulet.ts";
 import { memoryStorage } from "../../support/client/memory-storage.ts";
 import { replaceFor } from "../../support/client/replace-for.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "../../support/client/sample.ts";
@@ -47,7 +47,7 @@ async function openClub(
     anonymous,
     warnings: () => warn.mock.calls.map((call) => String(call.arguments[0])),
     refuse: async (_url: string, _init: RequestInit) => new Response("no", { status: 403 }),
-    open({ isMember = false, options, environment }: Visit = {}): Rivulet {
+    open({ isMember = false, options, environment }: Visit = {}): TestRivulet {
       const send = (input: RequestInfo | URL, init: RequestInit = {}) => {
         const url = String(input);
         if (init.credentials === "omit") anonymous.push({ url, init });
@@ -58,7 +58,7 @@ async function openClub(
       const given = { patienceMs: 60_000, ...options };
       return site.visit({ options: given, environment: { fetch: send, origin, ...environment } }).rivulet;
     },
-    async holder(path = PATH, visit: Visit = {}, init = {}): Promise<Rivulet> {
+    async holder(path = PATH, visit: Visit = {}, init = {}): Promise<TestRivulet> {
       const rivulet = club.open({ isMember: true, ...visit });
       await bytesIn(await rivulet.fetch(path, init));
       return rivulet;
@@ -153,7 +153,10 @@ test("a guest that skips its own probe gets nothing, also from the store of an e
   const guest = club.open();
   await peersHave(guest, PATH, 0, FILE.length);
   assert.equal(await guest.fetchListed(PATH, { caller: "worker" } as CallerInit), undefined);
-  assert.deepEqual([holder.stats.uploadedBytes, await guest.availability(PATH, 0, FILE.length)], [0, "none"]);
+  assert.deepEqual(
+    [holder.stats.uploadedBytes, await guest.client.availability(PATH, 0, FILE.length)],
+    [0, "none"],
+  );
 });
 
 test("a check that succeeds late offers the file again", async (t) => {

@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { MIB } from "#sdk/base/bytes.ts";
 import type { CallerInit } from "#sdk/client/http.ts";
-import type { Rivulet } from "#sdk/client/rivulet.ts";
+import type { TestRivulet } from "#test/support/client/test-rivulet.ts";
 import { isProbe } from "#test/support/test-origin-log.ts";
 import { bytesOf, PIECE_BYTES } from "../../support/client/sample.ts";
 import { bytesIn } from "../../support/client/site.ts";
@@ -32,7 +32,7 @@ async function compressingSite(t: TestContext) {
   return { ...site, requests, sentBytes, holder };
 }
 
-async function assertLoads(rivulet: Rivulet): Promise<void> {
+async function assertLoads(rivulet: TestRivulet): Promise<void> {
   assert.ok(Buffer.from(await bytesIn(await rivulet.fetch(PATH))).equals(FILE));
 }
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
+import type { TestRivulet } from "#test/support/client/test-rivulet.ts";
 import { bytesOf, resourceOf } from "../../support/client/sample.ts";
 import { bytesIn, peersHave } from "../../support/client/site.ts";
 import { openVirtualSite } from "../../support/client/virtual-site.ts";
@@ -30,7 +30,7 @@ async function openFilm(t: TestContext) {
 }
 
 async function load(
-  rivulet: Rivulet,
+  rivulet: TestRivulet,
   [start, end]: readonly [number, number],
   dueInMs = 0,
 ): Promise<Uint8Array> {
@@ -38,11 +38,11 @@ async function load(
   return bytesIn(await rivulet.fetch("/film.mp4", { headers, playback: { dueInMs } }));
 }
 
-async function plays(rivulet: Rivulet, range: readonly [number, number], dueInMs = 0): Promise<void> {
+async function plays(rivulet: TestRivulet, range: readonly [number, number], dueInMs = 0): Promise<void> {
   assert.ok(Buffer.from(await load(rivulet, range, dueInMs)).equals(FILM.subarray(...range)));
 }
 
-const hasPiece = (rivulet: Rivulet, piece: number) =>
+const hasPiece = (rivulet: TestRivulet, piece: number) =>
   peersHave(rivulet, "/film.mp4", piece * MIB, piece * MIB + 1);
 
 test("at startup the origin sends only the initialization section, the index and the first segment", async (t) => {
@@ -97,7 +97,7 @@ test("a file that changes between two ranges is not mixed in a response, and is 
   origin.files.set("/film.mp4", changed);
   const bytes = await load(rivulet, [8000, 300_000], LATER_MS);
   assert.ok(Buffer.from(bytes).equals(changed.subarray(8000, 300_000)));
-  assert.deepEqual(rivulet.had(), []);
+  assert.deepEqual(rivulet.client.had(), []);
 });
 
 test("a piece is still completed when the origin begins to ignore ranges", async (t) => {

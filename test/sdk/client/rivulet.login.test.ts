@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkOptions } from "#sdk/client/option-checks.ts";
-import { lazySource } from "#sdk/video/players/lazy-source.ts";
 import { openGuardedSite, PAID, PAID_PIECES, swarmOf } from "../../support/client/guarded-site.ts";
 import { bytesIn, peersHave, VIDEO, type Visitor } from "../../support/client/site.ts";
 import { inVirtualTime } from "../../support/client/virtual-site.ts";
@@ -62,14 +61,11 @@ test("a second admitted viewer takes the video from the first, and each sends on
 test("a segment that a player loaded before Rivulet ran brings the login for the manifest beside it", async (t) => {
   const site = await openLoginSite(t);
   const { rivulet } = site.visit();
-  const source = lazySource(async () => rivulet);
-  const get = (dueInMs: number, path: string, headers = {}) =>
-    source.fetch(site.origin.url + path, {
-      headers,
-      playback: { dueInMs, playlist: `${site.origin.url}${path}.m3u8` },
-    });
-  await bytesIn(await get(0, "/paid/video.bin", { authorization: "Bearer member ann" }));
-  await bytesIn(await get(1, "/video.bin"));
+  const url = `${site.origin.url}/paid/video.bin`;
+  await rivulet.keep(url, new Uint8Array(1), {
+    playback: { dueInMs: 0, playlist: `${url}.m3u8` },
+    request: { headers: { authorization: "Bearer member ann" } },
+  });
   const manifestRequest = () => site.requests.find(({ path }) => path === "/paid/rivulet.json");
   await waitFor(manifestRequest);
   assert.equal(manifestRequest()?.headers.authorization, "Bearer member ann");

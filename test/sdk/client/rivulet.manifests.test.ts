@@ -146,7 +146,7 @@ test("of two manifests that list a URL, the one added last counts, also for the 
   origin.files.set("/new.json", Buffer.from(formatManifest(await manifestOf({ "video.bin": clip(1) }))));
   const { rivulet } = visit();
   const sizes = () => {
-    const listed = new Map(rivulet.catalogue().entries.map(([url, size]) => [url, size]));
+    const listed = new Map(rivulet.client.catalogue().entries.map(([url, size]) => [url, size]));
     return [rivulet.sizeOf("/video.bin"), listed.get(`${origin.url}/video.bin`)];
   };
   await rivulet.ready;
@@ -197,7 +197,7 @@ test("a page with files all over the site loads a bounded number of parts, and k
   assert.equal(loaded().length, 16);
   clockMs += 5000;
   assert.equal(await rivulet.lookUp(`/${pathOf(29)}`), clip(29).length);
-  assert.deepEqual([rivulet.catalogue().entries.length, rivulet.lists(`/${pathOf(0)}`)], [16, false]);
+  assert.deepEqual([rivulet.client.catalogue().entries.length, rivulet.lists(`/${pathOf(0)}`)], [16, false]);
 });
 
 test("a part that is missing or altered is reported once, and its files come from the origin", async (t) => {
@@ -223,6 +223,7 @@ test("the next page loads the parts that were used last, unless nothing may be s
   );
   assert.deepEqual([loaded(), environment.storage.read("manifest parts")], [[1, 2], pathOf(2)]);
   const { rivulet } = visit({ environment });
-  await waitFor(() => rivulet.catalogue().entries.length === 1);
+  await rivulet.ready;
+  await waitFor(() => rivulet.client.catalogue().entries.length === 1);
   assert.ok(rivulet.lists(`/${pathOf(2)}`));
 });

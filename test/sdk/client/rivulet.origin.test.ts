@@ -87,7 +87,7 @@ test("a file whose stored pieces are gone takes a few requests, not one a piece"
   const put = t.mock.method(store, "put");
   const { rivulet } = visit({ environment: { store: async () => store } });
   await bytesIn(await rivulet.fetch("/video.bin"));
-  await waitFor(() => rivulet.unsaved().length === 0);
+  await waitFor(() => rivulet.client.unsaved().length === 0);
   for (const call of put.mock.calls) await store.delete(call.arguments[0]);
   origin.log.reset();
   assert.ok(isSame(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO));

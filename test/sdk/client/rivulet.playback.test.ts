@@ -125,12 +125,17 @@ test("media that is needed later waits for the manifest, for a while", async (t)
 test("the time that media waited for the manifest is taken off its deadline", async (t) => {
   let now = 0;
   const requested = t.mock.method(Session.prototype, "fetch", async () => undefined);
-  const { rivulet, release } = await waitingForManifest(t, { now: () => now });
-  const fetching = rivulet.fetchListed("/video.bin", { playback: { dueInMs: 1_000_000 } });
+  const { rivulet, release } = await waitingForManifest(t);
+  t.mock.method(performance, "now", () => now);
+  const init = { playback: { dueInMs: 1_000_000 } };
+  const fetching = [rivulet.fetch("/video.bin", init), rivulet.fetchListed("/video.bin", init)];
   now = 700;
   release();
-  await fetching;
-  assert.equal(requested.mock.calls[0]?.arguments[0]?.playback?.dueInMs, 999_300);
+  await Promise.all(fetching);
+  assert.deepEqual(
+    requested.mock.calls.map(({ arguments: [request] }) => request?.playback?.dueInMs),
+    [999_300, 999_300],
+  );
 });
 
 test("media that nobody waits for any more ends while the manifest is still on its way", async (t) => {

@@ -168,7 +168,8 @@ test("what keeps a page from sharing can be read, by the names of the policies",
   const sharingOf = async (device: object, options: Partial<CheckedOptions> = {}) => {
     const environment = { conditions: (policy: ConditionPolicy) => browserConditions(policy, device) };
     const { rivulet } = visit({ options, environment });
-    assert.deepEqual(rivulet.sharing, { downloads: false, uploads: false, because: [] });
+    const because = options.upload === false ? ["upload"] : [];
+    assert.deepEqual(rivulet.sharing, { downloads: false, uploads: false, because });
     await rivulet.ready;
     return rivulet.sharing;
   };

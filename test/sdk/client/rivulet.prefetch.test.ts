@@ -52,7 +52,7 @@ test("nothing is prefetched for a player that has paused buffering, until its ne
   await waitFor(() => playing.has("/s2.ts"));
   // A request to the same peers, which follows any prefetch.
   await bytesIn(await holder.fetch("/s4.ts"));
-  await waitFor(async () => (await paused.availability("/s4.ts", 0, PIECE_BYTES)) !== "none");
+  await waitFor(async () => (await paused.client.availability("/s4.ts", 0, PIECE_BYTES)) !== "none");
   await bytesIn(await paused.fetch("/s4.ts"));
   assert.equal(paused.has("/s2.ts"), false);
 

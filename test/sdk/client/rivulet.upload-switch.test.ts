@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Rivulet as LazyRivulet } from "#sdk/entries/lazy.ts";
 import { decodeFrame } from "#sdk/protocol/frame.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../support/client/stream-site.ts";
 import { inVirtualTime, openVirtualSite } from "../../support/client/virtual-site.ts";
@@ -46,11 +45,11 @@ test("the switch replaces the option, also before the engine runs", async (t) =>
   }
 });
 
-test("the lazy entry applies both calls to an engine that is starting, and to one that runs", async (t) => {
+test("both calls apply to an engine that is starting, and to one that runs", async (t) => {
   const { film, listBeside, viewer, server, origin } = await openFilmSite(t);
   const segments = film("/film", 1);
   await listBeside("/film", segments);
-  const { rivulet, load } = viewer({}, {}, LazyRivulet as never);
+  const { rivulet, load } = viewer();
   rivulet.setUpload(false);
   await load(FILM, segments);
   assert.deepEqual(rivulet.sharing.because, ["upload"]);

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { Rivulet } from "#sdk/entries/index.ts";
 import type { NodePlatform } from "#sdk/platform/node/peer-platform.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
+import { TestRivulet } from "#test/support/client/test-rivulet.ts";
 import { MemoryNetwork } from "../client/memory-network.ts";
 import { bytesOf } from "../client/sample.ts";
 import { bytesIn, peersHave, testEnvironment } from "../client/site.ts";
@@ -49,7 +49,7 @@ export async function openLiveSeedStage(
   /** Resolves when the manifest lists all that was written. */
   const listed = () => waitFor(async () => (await published()).includes(`"next":${2 * written}`));
   /** Requests a segment as a player with a full buffer does, and checks its bytes. */
-  const play = async (rivulet: Rivulet, path: string): Promise<void> => {
+  const play = async (rivulet: TestRivulet, path: string): Promise<void> => {
     const playback = { dueInMs: 30_000, live: true };
     const response = await rivulet.fetch(`${origin.url}/${path}`, { playback });
     assert.deepEqual(await bytesIn(response), new Uint8Array(readFileSync(join(directory, path))));
@@ -71,8 +71,8 @@ export async function openLiveSeedStage(
     restartEncoder: () => {
       next = 0;
     },
-    async join(): Promise<Rivulet> {
-      const rivulet = new Rivulet(
+    async join(): Promise<TestRivulet> {
+      const rivulet = new TestRivulet(
         { signal: server.url, manifest, maxConnections: 1 },
         {
           ...testEnvironment(origin.url, new MemoryNetwork(), ++viewers),
@@ -100,7 +100,7 @@ export async function openLiveSeedStage(
     },
     play,
     /** The same, once the viewer knows that the seeder has it. */
-    async playSeeded(rivulet: Rivulet, path: string): Promise<void> {
+    async playSeeded(rivulet: TestRivulet, path: string): Promise<void> {
       await listed();
       await peersHave(rivulet, `/${path}`, 0, SEGMENT_BYTES);
       await play(rivulet, path);

@@ -5,7 +5,6 @@ import type { Environment } from "#sdk/client/environment.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
-import { Rivulet } from "#sdk/entries/index.ts";
 import { webCryptoSha256 } from "#sdk/platform/crypto.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
@@ -15,6 +14,7 @@ import { isProbe } from "../test-origin-log.ts";
 import { waitFor } from "../wait-for.ts";
 import { MemoryNetwork } from "./memory-network.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "./sample.ts";
+import { type TestEnvironment, TestRivulet } from "./test-rivulet.ts";
 
 export const FILES = {
   "video.bin": bytesOf(8 * PIECE_BYTES + 77, 2),
@@ -35,7 +35,7 @@ const NAMES = [
 
 /** A visitor's page: its Rivulet and all events that it emitted. */
 export interface Visitor {
-  readonly rivulet: Rivulet;
+  readonly rivulet: TestRivulet;
   readonly events: readonly EmittedEvent[];
   /** What went to the page's own fetch, besides the manifest and probes. */
   readonly plain: readonly string[];
@@ -56,11 +56,9 @@ export interface Site {
   readonly network: MemoryNetwork;
   visit(given?: {
     readonly options?: Partial<RivuletOptions>;
-    readonly environment?: Partial<Environment>;
-    /** Another build of the class. */
-    readonly build?: typeof Rivulet;
+    readonly environment?: Partial<TestEnvironment>;
     /** Called before anything has happened. */
-    readonly onMade?: (rivulet: Rivulet) => void;
+    readonly onMade?: (rivulet: TestRivulet) => void;
   }): Visitor;
 }
 
@@ -85,7 +83,7 @@ export async function openSite(
     files: new Map<string, Uint8Array>([...files, ["/rivulet.json", manifest], ["/other.txt", bytesOf(9)]]),
   });
   const network = new MemoryNetwork();
-  const visitors: Rivulet[] = [];
+  const visitors: TestRivulet[] = [];
   forgetSaid();
   // Problems are shown on the console, which a test run need not repeat.
   for (const level of ["error", "info"] as const) t.mock.method(console, level, () => undefined);
@@ -97,7 +95,7 @@ export async function openSite(
   return {
     origin,
     network,
-    visit({ options = {}, environment = {}, build = Rivulet, onMade } = {}) {
+    visit({ options = {}, environment = {}, onMade } = {}) {
       const plain: string[] = [];
       const fetchPlainly = (input: RequestInfo | URL, init?: RequestInit) => {
         const url = input instanceof Request ? input.url : String(new URL(String(input), origin.url));
@@ -112,7 +110,7 @@ export async function openSite(
         fetch: fetchPlainly,
         ...environment,
       };
-      const rivulet = new build(given, platform);
+      const rivulet = new TestRivulet(given, platform);
       visitors.push(rivulet);
       onMade?.(rivulet);
       const moveTo = (path: string) => Object.assign(platform, { pageUrl: origin.url + path });
@@ -143,7 +141,7 @@ export function testEnvironment(pageUrl: string, network: MemoryNetwork, seed: n
   };
 }
 
-function listen(rivulet: Rivulet): Pick<Visitor, "events" | "of" | "first"> {
+function listen(rivulet: TestRivulet): Pick<Visitor, "events" | "of" | "first"> {
   const events: EmittedEvent[] = [];
   for (const name of NAMES) rivulet.on(name, (event) => events.push({ name, event } as EmittedEvent));
   const of = <Name extends keyof RivuletEvents>(name: Name) =>
@@ -163,6 +161,12 @@ export async function bytesIn(response: Response): Promise<Uint8Array> {
 }
 
 /** Waits until peers have announced the range. A request itself waits only a second for a new peer's bitfield. */
-export function peersHave(rivulet: Rivulet, url: string, start: number, end: number): Promise<unknown> {
-  return waitFor(async () => (await rivulet.availability(url, start, end)) === "all");
+export async function peersHave(
+  rivulet: TestRivulet,
+  url: string,
+  start: number,
+  end: number,
+): Promise<unknown> {
+  await rivulet.ready;
+  return waitFor(async () => (await rivulet.client.availability(url, start, end)) === "all");
 }

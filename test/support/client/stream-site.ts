@@ -5,7 +5,6 @@ import { seededRandom } from "#sdk/base/random.ts";
 import type { Environment } from "#sdk/client/environment.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
-import { Rivulet } from "#sdk/entries/index.ts";
 import { TrackerClient } from "#sdk/platform/tracker/client.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { keptLog, runningServer } from "../signaling/running-server.ts";
@@ -75,16 +74,11 @@ export async function openStreamSite(
     files.set(`${folder}/rivulet.json`, encode(formatManifest({ base, resources })));
   }
 
-  function viewer(
-    options: Partial<RivuletOptions> = {},
-    environment: Partial<Environment> = {},
-    build = Rivulet,
-  ) {
+  function viewer(options: Partial<RivuletOptions> = {}, environment: Partial<Environment> = {}) {
     const given = { signal: server.url, manifest: undefined, patienceMs: 60_000, ...options };
     const visitor = site.visit({
       options: given as Partial<RivuletOptions>,
       environment: { tracker, ...environment },
-      build,
     });
     const { rivulet } = visitor;
     const counted = () => rivulet.stats.originBytes + rivulet.stats.peerBytes + rivulet.stats.storeBytes;

@@ -1,8 +1,8 @@
 import type { TestContext } from "node:test";
+import type { Client } from "#sdk/client/client.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
-import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { NO_STATS } from "#sdk/client/stats/statistics.ts";
-import { SharedRivulet } from "#sdk/page/shared-rivulet.ts";
+import { BaseRivulet } from "#sdk/page/base-rivulet.ts";
 import { JoinedPage } from "#sdk/page/tabs/joined-page.ts";
 import { LeaderTab } from "#sdk/page/tabs/leader-tab.ts";
 import { tabsName } from "#sdk/page/tabs/site-tabs.ts";
@@ -34,14 +34,14 @@ export interface FakeBrowser {
   open(
     overrides?: Partial<RoleEnvironment & { consent: Promise<void> }>,
     options?: Partial<RivuletOptions>,
-  ): SharedRivulet;
+  ): BaseRivulet;
 }
 
 /** The test continues in virtual time. */
 export function openBrowser(t: TestContext): FakeBrowser {
   useVirtualTime(t);
   const manifest = `/rivulet-${++sites}.json`;
-  const tabs: SharedRivulet[] = [];
+  const tabs: BaseRivulet[] = [];
   const { setTimeout } = globalThis;
   const browser: FakeBrowser = {
     engines: [],
@@ -64,7 +64,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
         pageUrl: PAGE,
         locks: browser.locks,
         loadEngine: async () => (parts) =>
-          new LeaderTab({ ...parts, engine: new Engine() as unknown as Rivulet }),
+          new LeaderTab({ ...parts, engine: new Engine() as unknown as Client }),
         onLead: (leader) => {
           const leading = { tab: leader, over: false };
           browser.onLead.push(leading);
@@ -78,7 +78,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
       const absolute = { ...given, manifest: new URL(given.manifest, environment.pageUrl).href };
       let hasConsent = !overrides.consent;
       let joining: Promise<JoinedPage>;
-      const tab = new SharedRivulet(given, {
+      const tab = new BaseRivulet(given, {
         get pageUrl() {
           return environment.pageUrl;
         },
@@ -93,6 +93,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
           return joining;
         },
         waitFor: () => joining.then(Boolean),
+        fetch: (input, init) => fetch(input, init),
         stats: NO_STATS,
         options: absolute,
         setUpload: (upload) => void Object.assign(absolute, { upload }),

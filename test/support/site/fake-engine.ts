@@ -1,17 +1,17 @@
 import { Emitter } from "#sdk/base/emitter.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
+import type { Client } from "#sdk/client/client.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
 import type { Wishes } from "#sdk/client/next-page/wishes.ts";
 import { addQuality, NO_QUALITY, type QualityStats } from "#sdk/client/quality/quality-stats.ts";
 import { planResponse, respond, unsatisfiable } from "#sdk/client/responses/response.ts";
-import type { Rivulet } from "#sdk/client/rivulet.ts";
 import type { RivuletRequestInit } from "#sdk/client/segments/playback.ts";
 import { NO_STATS } from "#sdk/client/stats/statistics.ts";
 import { keyOf } from "#sdk/platform/urls.ts";
 
 type Engine = Pick<
-  Rivulet,
+  Client,
   | "ready"
   | "state"
   | "error"
@@ -67,12 +67,12 @@ export class FakeEngine implements Engine {
   #files: Files;
   /** Each version of the files has another one. */
   readonly #root: Uint8Array;
-  state: Rivulet["state"] = "starting";
+  state: Client["state"] = "starting";
   error: RivuletError | undefined;
-  stats: Rivulet["stats"] = NO_STATS;
-  line: Rivulet["line"];
-  sharing: Rivulet["sharing"] = { downloads: true, uploads: true, because: [] };
-  unsavedPieces: ReturnType<Rivulet["unsaved"]> = [];
+  stats: Client["stats"] = NO_STATS;
+  line: Client["line"];
+  sharing: Client["sharing"] = { downloads: true, uploads: true, because: [] };
+  unsavedPieces: ReturnType<Client["unsaved"]> = [];
   current = true;
   manifestNeeds = 0;
   rules: ListedFiles["rules"];
@@ -187,7 +187,7 @@ export class FakeEngine implements Engine {
     this.kept.push([url, bytes]);
   }
 
-  unsaved(): ReturnType<Rivulet["unsaved"]> {
+  unsaved(): ReturnType<Client["unsaved"]> {
     return this.unsavedPieces;
   }
 
@@ -215,7 +215,7 @@ export class FakeEngine implements Engine {
     return this.current;
   }
 
-  readonly on: Rivulet["on"] = (name, listener) => {
+  readonly on: Client["on"] = (name, listener) => {
     const count = (more: number) => this.listeners.set(name, (this.listeners.get(name) ?? 0) + more);
     const stop = this.emitter.on(name, listener);
     count(1);

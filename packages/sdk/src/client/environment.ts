@@ -14,8 +14,8 @@ import type { probeNat } from "../platform/webrtc/nat-probe.ts";
 import type { CreatePeer } from "../platform/webrtc/peer-connection.ts";
 import { peerFactory } from "../platform/webrtc/transport.ts";
 import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/bandwidth-history.ts";
-import type { LoadWorkerScript, OpenQuality } from "./bundle.ts";
 import { watchStrain } from "./cpu/watch-strain.ts";
+import type { prepareEngine } from "./engine-worker/local-engine.ts";
 import type { OpenStore } from "./engine-worker/messages.ts";
 import { type StartedWorker, startWorker } from "./engine-worker/start-worker.ts";
 import type { LoadExtension } from "./extension.ts";
@@ -23,16 +23,14 @@ import type { PrefetchSite } from "./next-page/wishes.ts";
 import type { CheckedOptions } from "./options.ts";
 import { type PageStorage, pageStorage } from "./page-storage.ts";
 import type { CohortAssignment } from "./policy/cohort.ts";
+import type { QualityReader } from "./quality/page-quality.ts";
 import { storedUnreachable, type Unreachable } from "./reachability/unreachable.ts";
-import { isServer } from "./server.ts";
 import type { Account } from "./stats/account.ts";
 
 /** What `Rivulet` needs from its page, and the adapter for each port of the engine. Tests give their own. */
 export interface Environment {
   /** What relative URLs are relative to now; it may change. */
   readonly pageUrl: string;
-  /** There is neither a page nor WebRTC: a server renders the page. */
-  readonly isServer?: boolean;
   /** An exception ends the engine, and not the page. A seeder should crash instead, so that it is restarted. */
   readonly catchesCrashes?: boolean;
   readonly fetch: (input: RequestInfo | URL, init?: RequestInit) => Promise<Response>;
@@ -56,13 +54,10 @@ export interface Environment {
   readonly canReadHttpCache?: typeof canReadHttpCache | undefined;
   /** In place of the browser's probe. */
   readonly probeNat?: typeof probeNat | undefined;
-  /** Undefined: the bundle's. */
-  readonly extension?: LoadExtension | undefined;
-  /** For an engine in the page. Undefined: the bundle's. */
-  readonly workerScript?: LoadWorkerScript | undefined;
   /** Starts the engine's worker, by the option `engineWorker` or by default. Undefined: the engine runs in the page. */
   worker?(url: string | undefined): StartedWorker | undefined;
-  readonly quality?: OpenQuality | undefined;
+  /** Undefined: nothing is measured. `sizeOf`: see `MediaPage`. */
+  quality?(sizeOf: (url: string) => number | undefined, onChange: () => void): QualityReader | undefined;
   /** Undefined: the CPU never limits sharing. */
   readonly watchStrain?: typeof watchStrain | undefined;
   conditions(policy: ConditionPolicy): Conditions;
@@ -76,6 +71,18 @@ export interface Environment {
   origin(fetch?: Environment["fetch"]): Origin;
   /** Replaces the store of an engine in the page. */
   readonly store?: OpenStore;
+}
+
+/** The exports of `rivulet-worker.js`, with which the engine runs in the page. */
+export interface WorkerScript {
+  readonly MESSAGES_VERSION: string;
+  readonly prepareEngine: typeof prepareEngine;
+}
+
+/** With the scripts that a client loads on demand. */
+export interface ClientEnvironment extends Environment {
+  readonly extension: LoadExtension;
+  workerScript(): Promise<WorkerScript>;
 }
 
 /** What a browser gives. `early`: a socket to the signaling server, dialled at `dialledAt` by `performance.now()`. */
@@ -93,7 +100,6 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     get pageUrl() {
       return pageUrl();
     },
-    isServer: isServer(),
     catchesCrashes: true,
     fetch,
     dialledAt,

@@ -1,11 +1,8 @@
 import { asRivuletError, RivuletError } from "../base/errors.ts";
 import { abortWith, throwIfAborted } from "../platform/abort.ts";
-import { within } from "../platform/timers.ts";
-import { manifestTimeoutMs } from "./deadlines.ts";
 import { ManifestRetries } from "./manifest/manifest-retries.ts";
 import { checkOptions } from "./option-checks.ts";
 import type { CheckedOptions, GivenOptions } from "./options.ts";
-import { refuseOnServer } from "./server.ts";
 import type { Session } from "./session.ts";
 import { startSession } from "./start.ts";
 
@@ -34,7 +31,6 @@ export class Lifecycle {
   readonly #given: GivenOptions;
   readonly #parts: LifecycleParts;
   readonly #destroyed = new AbortController();
-  #starting: Promise<void> | undefined;
 
   constructor(given: GivenOptions, parts: LifecycleParts) {
     const { now, random } = parts.environment;
@@ -57,15 +53,6 @@ export class Lifecycle {
     return this.current.state === "origin-only" ? this.current.error : undefined;
   }
 
-  /** Settles when the engine runs or cannot run, or at the manifest timeout. The first call starts that timeout for all. */
-  waitForStart(): Promise<void> {
-    this.#starting ??= within(
-      manifestTimeoutMs(this.#given ?? {}),
-      this.ready.catch(() => undefined),
-    );
-    return this.#starting;
-  }
-
   async destroy(): Promise<void> {
     const { session } = this;
     this.current = { state: "destroyed" };
@@ -83,7 +70,6 @@ export class Lifecycle {
     try {
       // React's strict mode destroys its first instance immediately.
       throwIfAborted(signal);
-      if (environment.isServer) refuseOnServer(this.#given);
       // Only once: the page's URL may change before a retry.
       this.options ??= checkOptions(this.#given, environment.pageUrl);
       const session = await startSession({ ...parts, options: this.options }, ipfs, { signal, retry });

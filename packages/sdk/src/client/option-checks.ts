@@ -91,7 +91,7 @@ const clientRules = (): readonly Rule[] => [
   [
     "engineWorker",
     (given) => given === undefined || given === false || (typeof given === "string" && /[./]/.test(given)),
-    'the URL of rivulet-engine.js, such as "/rivulet-engine.js", or false (in a script tag: off)',
+    'the URL of rivulet-worker.js, such as "/rivulet-worker.js", or false (in a script tag: off)',
   ],
   oneOf("mediaQuery", ["signed", "ignore", "match"]),
   strings("mirrors", MIRRORS, (mirror) => !mirror.includes("*")),

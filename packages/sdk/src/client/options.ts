@@ -54,7 +54,7 @@ export interface RivuletOptions {
   /** Where verified pieces are cached: `indexeddb` outlives the page, `memory` does not. */
   readonly store?: "indexeddb" | "memory";
   /**
-   * The same-origin URL of `rivulet-worker.js` or `rivulet-engine.js`, to run the engine in a Web Worker; `false` for the
+   * The same-origin URL of `rivulet-worker.js`, to run the engine in a Web Worker; `false` for the
    * main thread. By default `@rivulet/sdk/lazy` uses one, and so does a same-origin script tag without `integrity` or `nonce`.
    * Safari never does, nor do browsers without data channels in workers.
    */

@@ -10,7 +10,7 @@ export class PluginHost {
   /** `hooks`: the list that it fills. */
   constructor(context: SessionContext, hooks: Hooks[]) {
     this.hooks = hooks;
-    for (const plugin of Object.values(context.bundle.plugins) as Plugin[]) {
+    for (const plugin of Object.values(context.plugins) as Plugin[]) {
       const early = plugin.setUp?.(context);
       if (early) hooks.push(early);
       this.#plugins.set(plugin, early);

@@ -4,9 +4,8 @@ import type { PeerId } from "../base/ids.ts";
 import type { Discovery } from "../platform/tracker/discovery.ts";
 import type { CreateEngine } from "../runtime/running-engine.ts";
 import type { Logins } from "./admission/logins.ts";
-import type { Bundle } from "./bundle.ts";
 import type { DebugLog } from "./debug/debug-log.ts";
-import type { Environment } from "./environment.ts";
+import type { ClientEnvironment } from "./environment.ts";
 import type { RivuletEvents } from "./events.ts";
 import type { LoadExtension } from "./extension.ts";
 import type { ManifestSources } from "./manifest/manifest-sources.ts";
@@ -21,11 +20,12 @@ import type { Unreachable } from "./reachability/unreachable.ts";
 import type { ServiceOffer } from "./segments/service-offer.ts";
 import type { Account } from "./stats/account.ts";
 
-/** What a `Rivulet` gives to each of its sessions. */
+/** What a `Client` gives to each of its sessions. */
 export interface InstanceParts {
   readonly options: CheckedOptions;
-  readonly environment: Environment;
-  readonly bundle: Bundle;
+  readonly environment: ClientEnvironment;
+  /** Each is a `Plugin`, a type that cannot be imported here without a cycle. */
+  readonly plugins: Readonly<Record<string, object>>;
   readonly extension: LoadExtension;
   readonly emitter: Emitter<RivuletEvents>;
   readonly debug: DebugLog;

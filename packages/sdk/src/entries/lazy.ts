@@ -8,16 +8,14 @@
 import { RivuletError } from "../base/errors.ts";
 import type { Environment } from "../client/environment.ts";
 import type { GivenOptions } from "../client/options.ts";
-import { AppRivulet } from "../page/app-rivulet.ts";
+import { AppRivulet, destroyInstances, instances } from "../page/app-rivulet.ts";
 import type { AppLoader } from "../page/app-visit.ts";
 import { fileAdvice } from "../page/file-page.ts";
 import type { Modules } from "../page/loader.ts";
 import { onPanelKey } from "../page/panel-key.ts";
-import { refuseOldBrowser, standIn } from "../page/stand-in.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { isOldBrowser } from "../platform/guard.ts";
 import { parseUrl } from "../platform/urls.ts";
-import type { Rivulet as WholeRivulet } from "./index.ts";
 
 export * from "./common-exports.ts";
 
@@ -57,46 +55,29 @@ const loader: AppLoader = {
   },
 };
 
-/** Those that are not destroyed, the newest last. */
-const instances = new Set<LazyRivulet>();
 let hasPanelKey = false;
 
-class LazyRivulet extends AppRivulet {
+export class Rivulet extends AppRivulet {
+  /** Never throws: a bad option rejects `ready` and emits `problem`. */
   constructor(options: GivenOptions, environment?: Environment) {
-    try {
-      refuseOldBrowser();
-      super(loader, options, environment);
-      // A server may create one for each request.
-      if (!globalThis.document) return;
-      instances.add(this);
-      if (!hasPanelKey) onPanelKey(panel);
-      hasPanelKey = true;
-    } catch (cause) {
-      return standIn(new.target, cause);
-    }
-  }
-
-  override destroy(): Promise<void> {
-    instances.delete(this);
-    return super.destroy();
+    super(loader, options, environment);
+    if (hasPanelKey || !instances.has(this)) return;
+    hasPanelKey = true;
+    onPanelKey(panel);
   }
 }
 
-// One type for both entries, so that an instance of either fits where the other is declared.
-export type Rivulet = WholeRivulet;
-export const Rivulet = LazyRivulet as unknown as typeof WholeRivulet;
-
 /**
  * Destroys the page's instances, and deletes all that Rivulet has stored in this browser. Other tabs continue until they are
- * closed. Only in `@rivulet/sdk/lazy`.
+ * closed.
  */
 export async function forget(): Promise<void> {
-  await Promise.all([...instances].map((rivulet) => rivulet.destroy()));
+  await destroyInstances();
   // Nothing was stored there.
   if (!isOldBrowser()) await (await explained("forget", import("../site/forget.ts"))).forget();
 }
 
-/** Shows or hides the debug panel of the newest instance, as Alt+Shift+R does. Only in `@rivulet/sdk/lazy`. */
+/** Shows or hides the debug panel of the newest instance, as Alt+Shift+R does. */
 export async function panel(): Promise<void> {
   await explained("panel", import("./panel-script.ts")).then(
     ({ togglePanel }) => togglePanel([...instances].pop()),

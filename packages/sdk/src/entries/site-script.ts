@@ -1,8 +1,6 @@
 // `rivulet-site.js`: what each tab of a website needs once there is an engine.
 
 export { VERSION as version } from "../base/version.ts";
-export { readerFor } from "../client/quality/page-quality.ts";
-export { togglePanel } from "../page/tag-panel.ts";
 export { forget } from "../site/forget.ts";
 export { serveIpfs } from "../site/on-demand.ts";
 export { Site } from "../site/site.ts";

@@ -1,28 +1,31 @@
 import type { RivuletError } from "../base/errors.ts";
+import type { Client } from "../client/client.ts";
+import { manifestTimeoutMs } from "../client/deadlines.ts";
 import type { Environment } from "../client/environment.ts";
 import type { GivenOptions } from "../client/options.ts";
-import type { Rivulet } from "../client/rivulet.ts";
 import type { RivuletRequestInit } from "../client/segments/playback.ts";
 import type { RivuletStats } from "../client/stats/statistics.ts";
 import { isIpfs } from "../platform/urls.ts";
 import type { AwakePage } from "./awake-page.ts";
 import { ipfsFetch } from "./ipfs-fetch.ts";
-import type { EngineLoader } from "./loader.ts";
+import type { Loader } from "./loader.ts";
 import { Visit } from "./visit.ts";
 
 /** The scripts as an app's bundler has built them. */
-export interface AppLoader extends EngineLoader {
+export interface AppLoader extends Loader {
+  /** The engine needs no download, so it starts at once. */
+  readonly hasEngine?: boolean;
   loadApp(): Promise<typeof import("./own-engine.ts")>;
 }
 
-/** The visit of an instance of `@rivulet/sdk/lazy`. */
+/** The visit of a module's instance. */
 export class AppVisit extends Visit {
   declare readonly scripts: AppLoader;
   /** In place of the browser's. */
   readonly environment: Environment | undefined;
-  declare engine: Rivulet | undefined;
-  /** Settles when a destroyed instance has closed its engine. */
-  declare left: Promise<void> | undefined;
+  override readonly fetch: Environment["fetch"] = (input, init) =>
+    (this.environment ?? globalThis).fetch(input, init);
+  declare engine: Client | undefined;
   readonly ipfs = this.options.gateways && Promise.resolve(ipfsFetch(this));
   protected readonly waitingSite = undefined;
 
@@ -49,6 +52,10 @@ export class AppVisit extends Visit {
     // Reports would go through the browser's own socket.
     if (this.environment) this.close();
     else super.fail(error);
+  }
+
+  protected override get startTimeoutMs(): number {
+    return this.scripts.hasEngine ? manifestTimeoutMs(this.options) : super.startTimeoutMs;
   }
 
   protected get scriptUrl(): string | undefined {

@@ -10,7 +10,6 @@ import type { GivenOptions } from "../client/options.ts";
 import { serviceUrl } from "../client/segments/service-offer.ts";
 import { suggestRules } from "../client/segments/token-hint.ts";
 import { notBesidePlaylist, notListed } from "../client/segments/unlisted.ts";
-import { isServer, refuseOnServer } from "../client/server.ts";
 import type { SegmentQuery } from "../content/segment-query.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { type Identity, webCryptoSha256 } from "../platform/crypto.ts";
@@ -48,8 +47,13 @@ interface BlockedVisit extends Versioned {
  * @throws RivuletError the one with which an engine's start would fail.
  */
 export function checkPage(options: GivenOptions, pageUrl: string): void {
-  if (isServer()) refuseOnServer(options);
-  checkOptions(options, pageUrl);
+  // A server that renders the page has no URL. The browser checks the same options against the real one.
+  checkOptions(options, pageUrl || "http://localhost/");
+  if (!pageUrl)
+    throw new RivuletError(
+      "unsupported-browser",
+      "Rivulet runs only in browsers. On a server, its `fetch` forwards to the global one.",
+    );
   webCryptoSha256();
   checkWebRtc();
 }

@@ -1,14 +1,14 @@
 import { second } from "../base/time.ts";
+import type { Client } from "../client/client.ts";
 import { startWorker } from "../client/engine-worker/start-worker.ts";
-import type { Environment } from "../client/environment.ts";
+import type { ClientEnvironment, Environment } from "../client/environment.ts";
 import type { GivenOptions } from "../client/options.ts";
 import type { QualityReader } from "../client/quality/page-quality.ts";
-import type { Rivulet } from "../client/rivulet.ts";
 import { Account } from "../client/stats/account.ts";
 import { dialEarly } from "../platform/tracker/early-dial.ts";
 import { isIpfs } from "../platform/urls.ts";
 import type { PageEngine } from "./awake-page.ts";
-import type { Core, EngineLoader, QualityScript } from "./loader.ts";
+import type { Core, QualityScript } from "./loader.ts";
 import { takeOver } from "./presence/takeover.ts";
 import type { VisitState } from "./visit-state.ts";
 
@@ -19,17 +19,15 @@ export class EngineStarter {
   /** What the page measures. It outlives the page's engines. */
   readonly quality: QualityReader | undefined;
   readonly #visit: VisitState;
-  readonly #loader: EngineLoader;
   #onQuality: (() => void) | undefined;
 
   /** `engine`: the one that the page uses now. */
   constructor(
     visit: VisitState,
-    { loader, readerFor }: QualityScript & { readonly loader: EngineLoader },
-    engine: () => PageEngine | Rivulet | undefined,
+    readerFor: QualityScript["readerFor"],
+    engine: () => PageEngine | Client | undefined,
   ) {
     this.#visit = visit;
-    this.#loader = loader;
     const sizeOf = (url: string) =>
       engine()?.state === "running" ? (engine()?.sizeOf(url) ?? 0) : undefined;
     this.quality = readerFor(visit, sizeOf, () => this.#onQuality?.());
@@ -45,11 +43,10 @@ export class EngineStarter {
     loadingCore: Promise<Core>,
     added: Partial<Environment>,
     given?: Environment,
-  ): Promise<() => Rivulet> {
+  ): Promise<() => Client> {
     const visit = this.#visit;
-    const loader = this.#loader;
-    const { options, waiting } = visit;
-    const url = options.engineWorker ?? loader.workerUrl;
+    const { options, waiting, scripts } = visit;
+    const url = options.engineWorker ?? scripts.workerUrl;
     const start = () => (typeof url === "string" && url && !given ? startWorker(url) : undefined);
     // Both are closed unless an engine uses them.
     let early = start();
@@ -70,12 +67,11 @@ export class EngineStarter {
       const socket = waiting ? takeOver(waiting.presence) : dialled;
       unusedSocket = undefined;
       const { account, stats } = visit;
-      const loaders: Partial<Environment> = {
-        extension: (name) => loader.load(name),
-        workerScript: () => loader.load("worker"),
+      const loaders: Omit<ClientEnvironment, keyof Environment> = {
+        extension: (name) => scripts.load(name),
+        workerScript: () => scripts.load("worker"),
       };
       const own: Partial<Environment> = {
-        ...loaders,
         ...added,
         identity: socket && identity,
         cohort: waiting?.presence.cohort,
@@ -94,20 +90,19 @@ export class EngineStarter {
       visit.waiting = undefined;
       visit.account = new Account();
       visit.plugins.length = 0;
-      // Not copied: `pageUrl` is a getter.
+      // Not copied: `pageUrl` may change.
       const environment: Environment = given
-        ? Object.defineProperties(loaders as Environment, Object.getOwnPropertyDescriptors(given))
+        ? Object.create(given)
         : Object.assign(core.browserEnvironment(socket, dialled && dialledAt), own);
-      return new core.Rivulet(withTokenOf(socket, options), environment);
+      return core.createClient(withTokenOf(socket, options), Object.assign(environment, loaders));
     };
   }
 
   #preloadExtensions(): void {
-    const loader = this.#loader;
-    const { options } = this.#visit;
-    if (options.superPeers?.length) loader.preload("network");
-    if (options.seedWatched) loader.preload("watched");
-    if (isIpfs(options.manifest ?? "")) loader.preload("ipfs");
+    const { options, scripts } = this.#visit;
+    if (options.superPeers?.length) scripts.preload("network");
+    if (options.seedWatched) scripts.preload("watched");
+    if (isIpfs(options.manifest ?? "")) scripts.preload("ipfs");
   }
 }
 

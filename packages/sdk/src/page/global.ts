@@ -1,9 +1,9 @@
 import type { RivuletError } from "../base/errors.ts";
 import type { GivenOptions } from "../client/options.ts";
-import type { SharedRivulet } from "./shared-rivulet.ts";
+import type { BaseRivulet } from "./base-rivulet.ts";
 
 /** For pages that create their own instances. All instances for one manifest share one engine. */
-declare class PageRivulet extends SharedRivulet {
+declare class PageRivulet extends BaseRivulet {
   constructor(options: GivenOptions);
 }
 
@@ -15,7 +15,7 @@ export interface RivuletGlobal {
   readonly Rivulet: typeof PageRivulet;
   readonly RivuletError: typeof RivuletError;
   /** The instance that serves the page; undefined when an attribute is invalid. */
-  current: SharedRivulet | undefined;
+  current: BaseRivulet | undefined;
   /** True once the Service Worker controls this page; false when there is none, or it will not take control. */
   controlled: Promise<boolean>;
   /** Reports the visitor's consent. With `data-consent="required"`, Rivulet does nothing until then. */

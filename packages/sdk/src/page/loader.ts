@@ -1,13 +1,12 @@
-import type { LoadWorkerScript } from "../client/bundle.ts";
-import type { Environment } from "../client/environment.ts";
+import type { Client } from "../client/client.ts";
+import type { ClientEnvironment, Environment, WorkerScript } from "../client/environment.ts";
 import type { ExtensionName } from "../client/extension.ts";
 import type { GivenOptions } from "../client/options.ts";
-import type { Rivulet } from "../client/rivulet.ts";
 import type { StartWaiting } from "../client/waiting-plugin.ts";
 
 /** The page's half of the engine. */
 export interface Core {
-  readonly Rivulet: new (options: GivenOptions, environment: Environment) => Rivulet;
+  readonly createClient: (options: GivenOptions, environment: ClientEnvironment) => Client;
   readonly browserEnvironment: (early?: WebSocket, dialledAt?: number) => Environment;
 }
 
@@ -16,7 +15,7 @@ export type QualityScript = Pick<typeof import("../client/quality/page-quality.t
 /** The scripts that a page loads when it needs them, `rivulet-NAME.js`, and what it uses of their exports. */
 export interface Modules extends Record<ExtensionName, unknown> {
   readonly core: Core;
-  readonly worker: Awaited<ReturnType<LoadWorkerScript>>;
+  readonly worker: WorkerScript;
   readonly spill: typeof import("./presence/spill.ts");
   readonly stored: typeof import("./stored-segments.ts");
   readonly advice: typeof import("./advice/index.ts");
@@ -29,10 +28,6 @@ export interface Modules extends Record<ExtensionName, unknown> {
 export interface Loader {
   /** @throws RivuletError `unsupported-browser`. */
   load<Name extends keyof Modules>(name: Name): Promise<Modules[Name]>;
-}
-
-/** What the start of an engine needs besides. */
-export interface EngineLoader extends Loader {
   preload(name: keyof Modules): void;
   /** The URL of `rivulet-worker.js`. Undefined where no Web Worker may be started from it. */
   readonly workerUrl: string | undefined;

@@ -1,8 +1,8 @@
 import { asRivuletError, RivuletError } from "../base/errors.ts";
-import type { Rivulet } from "../client/rivulet.ts";
 import { statsOf } from "../client/stats/statistics.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { isOldBrowser } from "../platform/guard.ts";
+import type { BaseRivulet } from "./base-rivulet.ts";
 
 /** Call it first in a constructor that returns `standIn` after an exception. */
 export function refuseOldBrowser(): void {
@@ -27,7 +27,7 @@ export function standIn<Instance>({ prototype }: { readonly prototype: Instance 
   ready.catch(() => {
     for (const listener of listeners) (listener as (problem: unknown) => void)(error);
   });
-  const members: Pick<Rivulet, keyof Rivulet> & { readonly role: undefined } = {
+  const members: Pick<BaseRivulet, keyof BaseRivulet> = {
     ready,
     error,
     state: "origin-only",
@@ -48,29 +48,20 @@ export function standIn<Instance>({ prototype }: { readonly prototype: Instance 
     search: async () => [],
     lists: () => false,
     has: () => false,
-    had: () => [],
-    unsaved: () => [],
-    catalogue: () => ({ content: "", entries: [] }),
-    availability: async () => "none",
     adopt: async () => 0,
     isCurrent: async () => true,
     fetchListed: done,
     keep: done,
     lookUp: done,
     removeManifest: done,
-    seedTrack: done,
     bypassed: nothing,
     measure: nothing,
-    measured: nothing,
-    needManifest: nothing,
     pausePrefetch: nothing,
     prefetch: nothing,
-    prefetchFor: nothing,
     prefetchFromEnd: nothing,
     setUpload: nothing,
     sizeOf: nothing,
     stopSeeding: nothing,
-    used: nothing,
   };
   return Object.setPrototypeOf(members, prototype as object);
 }

@@ -10,8 +10,8 @@ import { type ByteRange, planResponse, respond } from "../client/responses/respo
 import { asRange, rangeAt, rangeOf } from "../client/segments/byte-ranges.ts";
 import { canonicalNames, playlistOrFolder } from "../client/segments/canonical-names.ts";
 import { hashFile } from "../client/segments/file-hashes.ts";
-import type { Playback, RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
-import { fetchAndCopy } from "../client/segments/segment-copy.ts";
+import type { Playback, RivuletRequestInit } from "../client/segments/playback.ts";
+import { fetchAndCopy, type SegmentHolder } from "../client/segments/segment-copy.ts";
 import { type GroupedSegment, TitleIndex } from "../client/segments/stored/title-index.ts";
 import { TrackSamples } from "../client/segments/track-samples.ts";
 import type { Account } from "../client/stats/account.ts";
@@ -20,7 +20,6 @@ import type { FileHashes } from "../content/manifest.ts";
 import { withoutPlayerParameters } from "../content/stream-urls.ts";
 import { throwIfAborted } from "../platform/abort.ts";
 import { sha256 } from "../platform/crypto.ts";
-import { marked } from "../platform/origin/mark.ts";
 import { hasOtherLoader, type Versioned } from "../platform/other-release.ts";
 import { SEGMENT } from "../platform/store/indexeddb-records.ts";
 import { readPieces } from "../platform/store/listed-files.ts";
@@ -36,7 +35,7 @@ const READ_MS = 1000;
 const MAX_TITLES = 8;
 
 /** See `Visit`. */
-interface StoredVisit extends Versioned {
+interface StoredVisit extends Versioned, SegmentHolder {
   readonly options: GivenOptions;
   readonly page: { readonly signal: AbortSignal };
   readonly account: Account;
@@ -45,8 +44,6 @@ interface StoredVisit extends Versioned {
   storedTracks: Map<string, readonly [url: string, Playback | undefined]> | undefined;
   onHeld: (() => void) | undefined;
   stored: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
-  hold(url: string, bytes: Uint8Array, details: SegmentDetails): void;
-  bypassed(bytes: number): void;
 }
 
 /** Serves segments from the store, once one that the player has loaded itself shows that their title is unchanged. */
@@ -83,12 +80,7 @@ class StoredReader {
     this.#compareHeld();
     const reuse = await this.#indexOf(url, playback).request(segmentOf(url, range, playback), request);
     if (reuse?.by === "revalidation")
-      return fetchAndCopy(
-        marked(url),
-        { ...init, cache: "no-cache", ownLoader: undefined },
-        (bytes, details) => visit.hold(url, bytes, details),
-        (bytes) => visit.bypassed(bytes),
-      );
+      return fetchAndCopy(url, { ...init, cache: "no-cache", ownLoader: undefined }, visit);
     if (reuse?.by !== "store") return undefined;
     const response = await readSegment(reuse.entry.file, url);
     if (!response) return undefined;

@@ -1,8 +1,8 @@
-import type { SharedRivulet } from "./shared-rivulet.ts";
+import type { BaseRivulet } from "./base-rivulet.ts";
 import type { TagVisit } from "./tag-visit.ts";
 
 interface PanelScript {
-  togglePanel(source: SharedRivulet | undefined, focus?: boolean): void;
+  togglePanel(source: BaseRivulet | undefined, focus?: boolean): void;
 }
 
 /** Shows or hides the panel of the script tag's instance. */

@@ -1,8 +1,8 @@
 import { second } from "../base/time.ts";
 import { servedResources } from "../client/manifest/served-resources.ts";
 import { storedUrl } from "../content/decoded-files.ts";
+import type { BaseRivulet } from "../page/base-rivulet.ts";
 import { watchLargeLoads } from "../page/large-loads.ts";
-import type { SharedRivulet } from "../page/shared-rivulet.ts";
 import type { TagVisit } from "../page/tag-visit.ts";
 import { observeTimings } from "../platform/loads.ts";
 import { LARGE_FILE_BYTES } from "../platform/origin/http-cache.ts";
@@ -20,7 +20,7 @@ const WEB_WORKER = /^blob:|\/(?!rivulet)[^/?#]*\.m?js([?#]|$)/;
 /** Call it as soon as the Service Worker serves the page. Resolves with a function that reads what is known by then. */
 export async function watchPageRequests(
   visit: TagVisit,
-  rivulet: SharedRivulet,
+  rivulet: BaseRivulet,
   worker: ServiceWorker | null,
 ): Promise<() => PageRequests> {
   const { options, requests, controller, base } = visit;

@@ -1,5 +1,5 @@
 import { second } from "../base/time.ts";
-import type { Rivulet } from "../client/rivulet.ts";
+import type { Client } from "../client/client.ts";
 import { sleep } from "../platform/timers.ts";
 
 /** `company` also changes without an event: when a dial fails, and when it becomes known for the first time. */
@@ -13,7 +13,7 @@ const CONNECT_TIMEOUT_MS = 1.5 * second;
 const BITFIELD_MS = second / 5;
 
 /** Settles when a request can find the peers that are being dialled. A compressed response that begins without them stays so. */
-export async function peersConnected(engine: Pick<Rivulet, "company" | "stats">): Promise<void> {
+export async function peersConnected(engine: Pick<Client, "company" | "stats">): Promise<void> {
   const isPending = () => engine.company !== false && engine.stats.peers.length === 0;
   if (!isPending()) return;
   for (let ms = 0; ms < CONNECT_TIMEOUT_MS && isPending(); ms += POLL_EVERY_MS) await sleep(POLL_EVERY_MS);
@@ -21,13 +21,13 @@ export async function peersConnected(engine: Pick<Rivulet, "company" | "stats">)
 }
 
 /** Whether the signaling server names a peer. */
-export async function hasCompany(engine: Pick<Rivulet, "company">): Promise<boolean> {
+export async function hasCompany(engine: Pick<Client, "company">): Promise<boolean> {
   for (let ms = 0; ms < CONNECT_TIMEOUT_MS && engine.company === undefined; ms += POLL_EVERY_MS)
     await sleep(POLL_EVERY_MS);
   return engine.company === true;
 }
 
-export function isControlVisit({ sharing }: Pick<Rivulet, "sharing">): boolean {
+export function isControlVisit({ sharing }: Pick<Client, "sharing">): boolean {
   return sharing.because.includes("control-group");
 }
 
@@ -36,7 +36,7 @@ export function isControlVisit({ sharing }: Pick<Rivulet, "sharing">): boolean {
  * a function that stops it.
  */
 export function watchPeers(
-  engine: Pick<Rivulet, "company" | "sharing" | "on" | "stats">,
+  engine: Pick<Client, "company" | "sharing" | "on" | "stats">,
   onChange: (hasPeers: boolean | undefined, isControl: boolean) => void,
 ): () => void {
   const peers = new Set(engine.stats.peers.map(({ peer }) => peer));

@@ -1,7 +1,7 @@
 import { second } from "../base/time.ts";
+import type { Client } from "../client/client.ts";
 import type { CallerInit } from "../client/http.ts";
 import { readRange } from "../client/responses/response.ts";
-import type { Rivulet } from "../client/rivulet.ts";
 import { sleep } from "../platform/timers.ts";
 import { keyOf } from "../platform/urls.ts";
 
@@ -18,7 +18,7 @@ const CHECK_EVERY_MS = second / 10;
 export async function forPlayer(
   url: string,
   init: CallerInit,
-  engine: Pick<Rivulet, "sizeOf" | "availability">,
+  engine: Pick<Client, "sizeOf" | "availability">,
 ): Promise<CallerInit> {
   const players = [...document.querySelectorAll<HTMLMediaElement>("video, audio")];
   const player = players.find(({ currentSrc }) => currentSrc && keyOf(currentSrc) === keyOf(url));

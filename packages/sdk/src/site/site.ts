@@ -3,7 +3,7 @@ import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { mayStore } from "../client/policy/may-store.ts";
 import { readerFor } from "../client/quality/page-quality.ts";
-import type { SharedRivulet } from "../page/shared-rivulet.ts";
+import type { BaseRivulet } from "../page/base-rivulet.ts";
 import { AwakeTab } from "../page/tabs/awake-tab.ts";
 import type { JoinedPage } from "../page/tabs/joined-page.ts";
 import type { LeaderTab } from "../page/tabs/leader-tab.ts";
@@ -69,7 +69,7 @@ export class Site implements TabPage {
   }
 
   /** Before code that waits for the Service Worker continues, which may start a Web Worker and its download. */
-  async #settle(current: SharedRivulet): Promise<true> {
+  async #settle(current: BaseRivulet): Promise<true> {
     this.#readRequests = await watchPageRequests(this.#visit, current, this.#serviceWorker?.worker ?? null);
     if (this.#leader) await peersConnected(this.#leader.engine);
     return true;
@@ -117,7 +117,7 @@ export class Site implements TabPage {
   }
 
   /** True when the Service Worker handles this page's requests from now on. */
-  async #startServiceWorker(current: SharedRivulet): Promise<boolean> {
+  async #startServiceWorker(current: BaseRivulet): Promise<boolean> {
     const { options, siteOptions, scripts, base } = this.#visit;
     const { worker = "off" } = siteOptions;
     const container = attempt(() => navigator.serviceWorker);
@@ -140,7 +140,7 @@ export class Site implements TabPage {
     return this.#serviceWorker.serves(current, startTimeoutMs(options));
   }
 
-  #servePage(current: SharedRivulet, served: Promise<boolean>): void {
+  #servePage(current: BaseRivulet, served: Promise<boolean>): void {
     const visit = this.#visit;
     const { options, siteOptions, base } = visit;
     void served.then(earlyScript()?.started);

@@ -9,13 +9,17 @@ import { waitFor } from "#test/support/wait-for.ts";
 export const SEGMENTS = [0, 1, 2, 3, 4, 5].map((number) => `${number}.ts`);
 export const SEGMENT_BYTES = 100_000;
 
-/** Each makes `window.rivulet` from `options`, which is JavaScript. */
+const moduleOf = (file: string) => (options: string) =>
+  `<script type="module">
+    import * as sdk from "/sdk/${file}";
+    Object.assign(window, { sdk, rivulet: new sdk.Rivulet(${options}) }); watch()</script>`;
+
+/** Each makes `window.rivulet` from `options`, which is JavaScript. `window.sdk` has `forget` and `panel`. */
 export const WAYS_IN = {
   tag: (options: string) =>
-    `<script src="/sdk/rivulet.js"></script><script>rivulet = new Rivulet.Rivulet(${options}); watch()</script>`,
-  module: (options: string) => `<script type="module">
-    import * as sdk from "/sdk/lazy.js";
-    Object.assign(window, { sdk, rivulet: new sdk.Rivulet(${options}) }); watch()</script>`,
+    `<script src="/sdk/rivulet.js"></script><script>sdk = Rivulet; rivulet = new Rivulet.Rivulet(${options}); watch()</script>`,
+  module: moduleOf("lazy.js"),
+  bundle: moduleOf("index.js"),
 };
 
 const SPY = `<!doctype html><link rel="icon" href="data:,"><script>

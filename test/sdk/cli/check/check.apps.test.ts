@@ -110,7 +110,7 @@ test("a page that uses the script tag's class is checked by the options in its c
   const signal = `signal: "${site.server.url}"`;
   const checked = await page(`${signal}, token: "${token}"`);
   assert.deepEqual(checked.problems, [], checked.output);
-  assertSays(checked, "scripts", "ok", /rivulet-engine\.js/);
+  assertSays(checked, "scripts", "ok", /rivulet\.js and 5 further scripts/);
   assertSays(checked, "token", "ok", /accepts/);
   assert.ok(!checked.output.includes(token));
 

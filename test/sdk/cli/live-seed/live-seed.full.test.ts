@@ -5,8 +5,8 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { formatManifest } from "#sdk/content/manifest.ts";
-import type { Rivulet } from "#sdk/entries/index.ts";
 import { openNodePlatform } from "#sdk/platform/node/peer-platform.ts";
+import type { TestRivulet } from "#test/support/client/test-rivulet.ts";
 import { openLiveSeedStage } from "../../../support/cli/live-seed-stage.ts";
 import { plant } from "../../../support/cli/run-cli.ts";
 import { put } from "../../../support/cli/watch-stage.ts";
@@ -28,13 +28,13 @@ async function openBroadcast(t: TestContext, options?: Parameters<typeof openLiv
   await seeder.said(/"live"/);
   await waitFor(() => stage.server.stats().members === 1);
   /** Publishes a segment, which all play together once the seeder has it. Returns how many copies of it left the origin. */
-  const advance = async (viewers: readonly Rivulet[], rendition = "lo") => {
+  const advance = async (viewers: readonly TestRivulet[], rendition = "lo") => {
     const path = `${rendition}/${stage.write()}`;
     await Promise.all(viewers.map((viewer) => stage.playSeeded(viewer, path)));
     return stage.origin.log.copies(`/${path}`);
   };
   /** Viewers fetch the first segment of a track themselves, which tells the seeder that they play it. */
-  const tuneIn = async (viewers: readonly Rivulet[], rendition = "lo") => {
+  const tuneIn = async (viewers: readonly TestRivulet[], rendition = "lo") => {
     const path = `${rendition}/${stage.write()}`;
     await stage.listed();
     await Promise.all(viewers.map((viewer) => stage.play(viewer, path)));
@@ -120,7 +120,7 @@ test("a segment that differs from the manifest is reported, and not seeded", asy
   write();
   await seeder.said(/"stale-manifest".*lo\/s6\.ts/);
   assert.equal(await advance([viewer]), 1);
-  assert.equal(await viewer.availability("/lo/s6.ts", 0, 100_000), "none");
+  assert.equal(await viewer.client.availability("/lo/s6.ts", 0, 100_000), "none");
 });
 
 test("a seeder waits for a broadcast beside a playlist, and ends on a manifest that is not live", async (t) => {

@@ -36,7 +36,7 @@ test("the manifest lists the edited pages but not the scripts, and a second run 
     page,
     /data-worker="\/rivulet-sw.js" data-signal="wss:\/\/signal.example" data-patience-ms="3000" data-panel /,
   );
-  for (const name of ["rivulet.js", "rivulet-engine.js", "rivulet-sw.js"])
+  for (const name of ["rivulet.js", "rivulet-worker.js", "rivulet-sw.js"])
     assert.ok(filesIn(folder).includes(name), name);
   const { resources } = parseManifest(read(folder, "rivulet.json"));
   assert.deepEqual(

@@ -1,4 +1,4 @@
-import { QUALITY } from "#sdk/client/quality/waiting-players.ts";
+import { QUALITY } from "#sdk/client/quality/page-quality.ts";
 import "../../../support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";

@@ -60,7 +60,7 @@ test("an incomplete response is summarised after two seconds without a byte", as
   const { visit, lines } = await openLogged(t);
   const { rivulet } = visit({ options: { debug: "response" } });
   await rivulet.ready;
-  rivulet.used("/video.mp4", 0, 200_000, "origin");
+  rivulet.client.used("/video.mp4", 0, 200_000, "origin");
   await sleep(1999);
   assert.deepEqual(lines, []);
   await sleep(1);
@@ -72,8 +72,8 @@ test("bytes that the browser loaded are explained once, however many reports the
   const { rivulet } = visit({ options: { debug: "origin,response" } });
   await rivulet.ready;
   await waitFor(() => rivulet.company === false);
-  rivulet.used("/video.mp4", 0, 1000, "origin");
-  rivulet.used("/video.mp4", 1000, VIDEO.length, "origin");
+  rivulet.client.used("/video.mp4", 0, 1000, "origin");
+  rivulet.client.used("/video.mp4", 1000, VIDEO.length, "origin");
   assert.deepEqual(lines, [
     "[rivulet:origin] video.mp4: the browser loaded it, before Rivulet was running or while no peer had it (alone)",
     "[rivulet:response] video.mp4: 524 kB from the origin",

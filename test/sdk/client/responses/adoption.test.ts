@@ -106,12 +106,10 @@ test("the bytes stay the caller's, who may change them afterwards, or while they
   }
 });
 
-test("nothing is adopted before the manifest is there, nor after the page called destroy", async (t) => {
+test("adopt waits for the manifest, and takes nothing after the page called destroy", async (t) => {
   const { visit } = await openVirtualSite(t);
+  assert.equal(await visit().rivulet.adopt("/video.bin", VIDEO), VIDEO.length);
   const { rivulet } = visit();
-  assert.equal(await rivulet.adopt("/video.bin", VIDEO), 0);
-  assert.deepEqual(rivulet.unsaved(), []);
-  rivulet.used("/video.bin", 0, 1);
   await rivulet.ready;
   const adopting = rivulet.adopt("/video.bin", VIDEO);
   await rivulet.destroy();
@@ -126,14 +124,14 @@ test("what the store has not confirmed is unsaved, and another page adopts all o
   const closing = visit({ environment: { store: async () => slow } }).rivulet;
   await closing.ready;
   await bytesIn(await closing.fetch("/video.bin"));
-  const unsaved = closing.unsaved();
+  const unsaved = closing.client.unsaved();
   assert.equal(unsaved.length, 9);
   assert.ok(unsaved.every(({ url }) => new URL(url).pathname === "/video.bin"));
   // Pieces are hashed concurrently, so they are in any order.
   const third = unsaved.find(({ offset }) => offset === 2 * PIECE_BYTES);
   assert.deepEqual(third?.bytes, VIDEO.subarray(2 * PIECE_BYTES, 3 * PIECE_BYTES));
   disk.resolve();
-  await waitFor(() => closing.unsaved().length === 0);
+  await waitFor(() => closing.client.unsaved().length === 0);
   await closing.destroy();
   origin.log.reset();
   const { rivulet } = visit();
@@ -155,7 +153,7 @@ test("adopting keeps to the store's pace: it waits while 8 MiB are unsaved", asy
   const disk = deferred();
   const { rivulet } = visit({ environment: { store: async () => storeWith({ put: () => disk.promise }) } });
   await rivulet.ready;
-  const unsavedBytes = () => rivulet.unsaved().reduce((sum, { bytes }) => sum + bytes.length, 0);
+  const unsavedBytes = () => rivulet.client.unsaved().reduce((sum, { bytes }) => sum + bytes.length, 0);
   let done = false;
   const adopting = rivulet.adopt("/zeros.bin", bytes).then((adopted) => {
     done = true;
@@ -174,8 +172,8 @@ test("what a page used without fetch counts as used in the store", async (t) => 
   const { rivulet } = visit({ environment: { store: async () => store } });
   await rivulet.ready;
   await rivulet.adopt("/video.bin", VIDEO);
-  rivulet.used("/video.bin", PIECE_BYTES - 1, 2 * PIECE_BYTES + 1);
-  rivulet.used("/other.txt", 0, 9);
+  rivulet.client.used("/video.bin", PIECE_BYTES - 1, 2 * PIECE_BYTES + 1);
+  rivulet.client.used("/other.txt", 0, 9);
   assert.deepEqual([touched.length, touched[0]?.length], [1, 3]);
   assert.equal((await store.present(touched[0] ?? [])).size, 3);
 });

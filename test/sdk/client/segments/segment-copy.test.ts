@@ -6,6 +6,7 @@ import {
   fetchAndCopy,
   type OnBypassed,
   type OnCopy,
+  type SegmentHolder,
   type SegmentInit,
 } from "#sdk/client/segments/segment-copy.ts";
 import { guardedSource } from "#sdk/video/players/guarded-source.ts";
@@ -24,10 +25,15 @@ interface Exchange {
 
 const initOf = (range: string | undefined) => ({ playback, headers: range ? { range } : {} });
 
+const holderOf = (response: Response, onCopy: OnCopy, bypassed: OnBypassed): SegmentHolder => ({
+  fetch: async () => response,
+  hold: (_url, bytes, details) => void onCopy(bytes, details),
+  bypassed,
+});
+
 const WAYS: Record<string, (t: TestContext, exchange: Exchange) => Promise<unknown>> = {
-  async "a page without an engine"(t, { range, response, onCopy, bypassed }) {
-    t.mock.method(globalThis, "fetch", async () => response);
-    return (await fetchAndCopy(URL, initOf(range), onCopy, bypassed)).arrayBuffer();
+  async "a page without an engine"(_t, { range, response, onCopy, bypassed }) {
+    return (await fetchAndCopy(URL, initOf(range), holderOf(response, onCopy, bypassed))).arrayBuffer();
   },
   async "an engine"(_t, { range = null, response, onCopy, bypassed }) {
     const handed = await handOver({ url: URL, range, playback }, async () => response, {
@@ -49,7 +55,7 @@ const WAYS: Record<string, (t: TestContext, exchange: Exchange) => Promise<unkno
       onSuccess({ url, data }, { loading: {} } as never, {} as never, xhr as never);
       return new Promise(() => undefined);
     };
-    return fetchAndCopy(URL, { ...initOf(range), ownLoader }, onCopy, bypassed);
+    return fetchAndCopy(URL, { ...initOf(range), ownLoader }, holderOf(response, onCopy, bypassed));
   },
 };
 

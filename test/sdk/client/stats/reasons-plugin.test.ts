@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
 import type { Environment } from "#sdk/client/environment.ts";
-import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { sleep } from "#sdk/platform/timers.ts";
 import { type FallbackReason, OPEN_POLICY, rankReasons, type SitePolicy } from "#sdk/protocol/index.ts";
+import type { TestRivulet } from "#test/support/client/test-rivulet.ts";
 import { ChangingConditions } from "../../../support/client/changing-conditions.ts";
 import type { MemoryNetwork } from "../../../support/client/memory-network.ts";
 import { bytesOf, deferred } from "../../../support/client/sample.ts";
@@ -18,7 +18,7 @@ const openFilmSite = inVirtualTime(openStreamSite);
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
 
 /** Waits until the origin's bytes are counted, and checks their reasons. */
-async function assertReasons(rivulet: Rivulet, expected: Partial<Record<FallbackReason, number>>) {
+async function assertReasons(rivulet: TestRivulet, expected: Partial<Record<FallbackReason, number>>) {
   const sum = Object.values(expected).reduce((sum, bytes) => sum + bytes);
   await waitFor(() => rivulet.stats.originBytes >= sum);
   const { originBytes, originReasons } = rivulet.stats;
@@ -26,12 +26,12 @@ async function assertReasons(rivulet: Rivulet, expected: Partial<Record<Fallback
   assert.equal(originBytes, sum);
 }
 
-async function load(rivulet: Rivulet, path = "/video.bin"): Promise<void> {
+async function load(rivulet: TestRivulet, path = "/video.bin"): Promise<void> {
   await bytesIn(await rivulet.fetch(path));
 }
 
 /** A visitor who has the whole video. */
-async function seeder({ visit }: Site): Promise<Rivulet> {
+async function seeder({ visit }: Site): Promise<TestRivulet> {
   const { rivulet } = visit();
   await load(rivulet);
   return rivulet;
@@ -57,7 +57,7 @@ test("alone: a lone visitor's bytes, also those that the browser loaded before t
   network.handshake = { reached: welcome.promise, welcomed: welcome.promise };
   const { rivulet } = visit();
   await rivulet.ready;
-  rivulet.used("/video.bin", 0, 1000, "origin");
+  rivulet.client.used("/video.bin", 0, 1000, "origin");
   assert.equal(rivulet.stats.originBytes, 0, "They wait for their reason.");
   welcome.resolve();
   await load(rivulet);
@@ -98,7 +98,7 @@ test("no-signaling: the server never responds", async (t) => {
   network.trackerAnswers = false;
   const { rivulet } = visit();
   await rivulet.ready;
-  rivulet.used("/video.bin", 0, 1000, "origin");
+  rivulet.client.used("/video.bin", 0, 1000, "origin");
   await sleep(3 * second);
   await assertReasons(rivulet, { "no-signaling": 1000 });
 });
@@ -108,7 +108,7 @@ test("the last beacon of a page includes the bytes that were waiting for their r
   network.trackerAnswers = false;
   const { rivulet } = visit();
   await rivulet.ready;
-  rivulet.used("/video.bin", 0, 1000, "origin");
+  rivulet.client.used("/video.bin", 0, 1000, "origin");
   assert.equal(rivulet.stats.originBytes, 0);
   Object.assign(globalThis, { event: new Event("pagehide") });
   const { originBytes } = rivulet.stats;
@@ -139,8 +139,8 @@ test("not-on-peers: the connected peer has nothing, whether the engine or the Se
   const { rivulet, first } = visit();
   await first("peer-connected");
   await load(rivulet);
-  assert.equal(await rivulet.availability("/other.bin", 0, 1000), "none");
-  rivulet.used("/other.bin", 0, 1000, "origin");
+  assert.equal(await rivulet.client.availability("/other.bin", 0, 1000), "none");
+  rivulet.client.used("/other.bin", 0, 1000, "origin");
   await assertReasons(rivulet, { "not-on-peers": VIDEO.length + 1000 });
 });
 
@@ -151,7 +151,7 @@ test("too-early: the browser and a player loaded bytes before a peer that has th
   site.network.handshake = { reached: welcome.promise, welcomed: welcome.promise };
   const { rivulet } = site.visit();
   await rivulet.ready;
-  rivulet.used("/video.bin", 0, 1000, "origin");
+  rivulet.client.used("/video.bin", 0, 1000, "origin");
   const keeping = rivulet.keep("/video.bin", VIDEO.slice(0, 500), { offset: 0 });
   welcome.resolve();
   await keeping;
@@ -174,7 +174,7 @@ test("too-small: a small file, also for a lone visitor, whoever loaded it", asyn
   const { visit } = await openVirtualSite(t);
   const { rivulet } = visit();
   await load(rivulet, "/data.json");
-  rivulet.used("/data.json", 0, 5, "origin");
+  rivulet.client.used("/data.json", 0, 5, "origin");
   await assertReasons(rivulet, { "too-small": FILES["data.json"].length + 5 });
 });
 
@@ -192,7 +192,7 @@ test("not-listed: a file that has changed at the origin", async (t) => {
   const { rivulet, first } = visit();
   await load(rivulet);
   await first("problem");
-  rivulet.used("/video.bin", 0, 1000, "origin");
+  rivulet.client.used("/video.bin", 0, 1000, "origin");
   await assertReasons(rivulet, { "not-listed": 1000 });
 });
 

@@ -28,6 +28,23 @@ test("the first tab leads, and a second one asks it, byte for byte", async (t) =
   assert.equal(engines.length, 1);
 });
 
+test("a follower adopts, and learns what is cached and current, through the leader", async (t) => {
+  const { open, engines } = openBrowser(t);
+  await open().ready;
+  const [engine] = engines;
+  assert.ok(engine);
+  Object.assign(engine, { whole: [VIDEO], current: false, company: true });
+  const follower = open();
+  await follower.ready;
+  assert.equal(await follower.adopt("/video.bin", VIDEO_BYTES.slice(0, 5), 7), 5);
+  assert.deepEqual(engine.adopted, [[VIDEO, 7, VIDEO_BYTES.slice(0, 5)]]);
+  assert.deepEqual([await follower.isCurrent(), follower.company], [false, true]);
+  assert.equal((await follower.fetchListed("/video.bin"))?.status, 200);
+  await waitFor(() => follower.has("/video.bin"));
+  engine.whole = [];
+  await waitFor(() => !follower.has("/video.bin"));
+});
+
 test("a follower's Range request gets the leader's response, with its status and offset", async (t) => {
   const { open, engines } = openBrowser(t);
   open();

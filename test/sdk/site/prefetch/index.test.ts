@@ -144,7 +144,8 @@ test("a file in the HTTP cache is not prefetched, and the site learns what the s
 test("a link leads to its page's files but not to its HTML, for one request of the route table", async (t) => {
   const { reader, origin, table, fileRequests } = await stage(t, { hasPartsFolder: true });
   const { rivulet } = reader();
-  rivulet.prefetchFor(
+  await rivulet.ready;
+  rivulet.client.prefetchFor(
     {},
     { page: origin.url, wishes: ["other", "next"].map((path) => ["link", `${origin.url}/${path}`]) },
   );
@@ -190,7 +191,7 @@ test("with a split manifest, a link loads the parts that list its page's files, 
   for (const name of names)
     await holder.rivulet.adopt(`/${name}`, await bytesIn(await holder.rivulet.fetch(`/${name}`)));
   await bytesIn(await reader.rivulet.fetch("/a.png"));
-  reader.rivulet.prefetchFor({}, { page: origin.url, wishes: [["link", `${origin.url}/next`]] });
+  reader.rivulet.client.prefetchFor({}, { page: origin.url, wishes: [["link", `${origin.url}/next`]] });
   await waitFor(() => reader.rivulet.has("/e.png"));
   assert.equal(reader.plain.filter((path) => path.startsWith("/rivulet-parts/")).length, 5);
 });

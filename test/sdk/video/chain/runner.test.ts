@@ -3,12 +3,12 @@ import { type TestContext, test } from "node:test";
 import { concatBytes, equalBytes } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { seededRandom } from "#sdk/base/random.ts";
-import type { Environment } from "#sdk/client/environment.ts";
 import type { EngineEvent, Input } from "#sdk/engine/io.ts";
 import { ChainRunner } from "#sdk/video/chain/runner.ts";
 import { chainOrigin } from "#test/support/client/chain-origin.ts";
 import { BASE, manifestIndexOf, peerId, settled, sha256 } from "#test/support/client/sample.ts";
 import { bytesIn, openSite, type Visitor } from "#test/support/client/site.ts";
+import type { TestEnvironment } from "#test/support/client/test-rivulet.ts";
 import { fullTest } from "#test/support/full.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
@@ -18,7 +18,7 @@ const HEAD_BYTES = 26;
 const hasLink = (frame: Uint8Array) => frame[0] === 0x19 && frame.length > HEAD_BYTES;
 
 /** Connected viewers of a stream. Their time passes slowly, so that nobody loses patience on a busy machine. */
-async function watching(t: TestContext, count: number, environment: Partial<Environment> = {}) {
+async function watching(t: TestContext, count: number, environment: Partial<TestEnvironment> = {}) {
   const site = await openSite(t);
   const stream = chainOrigin(site.origin);
   await stream.publish("0.ts");
@@ -69,7 +69,7 @@ fullTest(
 
 fullTest("viewers without peers request a tail by the same URLs, which caches can serve", async (t) => {
   const requests: string[] = [];
-  const cached: Environment["fetch"] = async (url, init) => {
+  const cached: TestEnvironment["fetch"] = async (url, init) => {
     if (!String(url).includes("/links/")) return fetch(url, init);
     const { search } = new URL(String(url));
     requests.push(`${search} ${init?.cache}`);
@@ -117,7 +117,7 @@ for (const [why, change] of Object.entries<(frame: Uint8Array) => Uint8Array>({
 
 test("an entry that does not follow the manifest's head is reported to the page, which plays on", async (t) => {
   let isFirst = true;
-  const otherStory: Environment["fetch"] = async (url, init) => {
+  const otherStory: TestEnvironment["fetch"] = async (url, init) => {
     const response = await fetch(url, init);
     if (!isFirst) return response;
     isFirst = false;
@@ -129,7 +129,7 @@ test("an entry that does not follow the manifest's head is reported to the page,
 });
 
 const missing = new RivuletError("unsupported-browser", "rivulet-chain.js is missing.");
-const LACKS: Record<string, Partial<Environment>> = {
+const LACKS: Record<string, Partial<TestEnvironment>> = {
   "its script is missing": { extension: () => Promise.reject(missing) },
   "its script never comes": { extension: () => new Promise(() => undefined) },
   "its entries lack CORS": {

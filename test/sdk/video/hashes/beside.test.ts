@@ -42,7 +42,7 @@ test("a manifest beside a playlist lists nothing for the page, nor for another p
   await rivulet.keep(forged.path, forged.bytes, {
     playback: { dueInMs: 0, playlist: `${origin.url}/foreign/index.m3u8` },
   });
-  assert.deepEqual([rivulet.lists("/video.bin"), rivulet.catalogue().entries], [false, []]);
+  assert.deepEqual([rivulet.lists("/video.bin"), rivulet.client.catalogue().entries], [false, []]);
   assert.ok(Buffer.from(await bytesIn(await rivulet.fetch("/video.bin"))).equals(VIDEO));
   await play("/own/index.m3u8", [{ path: "/video.bin", bytes: VIDEO }]);
 });

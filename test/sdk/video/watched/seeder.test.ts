@@ -118,6 +118,7 @@ test("the offer ends while uploads are off, and for good with stopSeeding", asyn
 test("stopSeeding on a page without the option ends the offer of later pages", async (t) => {
   const { open, origin, storage } = await afterOneViewing(t);
   const { rivulet } = open({ seedWatched: false });
+  await rivulet.ready;
   rivulet.stopSeeding(origin.url + FILM);
   assert.equal(storage.read("watched"), undefined);
 });

@@ -1,18 +1,15 @@
-import type { Rivulet } from "@rivulet/sdk";
 import { rivuletHls } from "@rivulet/sdk/hls";
+import { Rivulet } from "@rivulet/sdk/lazy";
 import { play } from "./play.ts";
+import { readSetup } from "./setup.ts";
 
-// As docs/players.md has it for the soonest first frame.
-let rivulet: Rivulet | undefined;
-const load = async () => {
-  ({ rivulet } = await import("./rivulet-start.ts"));
-  return rivulet;
-};
+// As docs/players.md has it. esbuild does not copy the worker's file.
+const { signal, manifest } = readSetup();
+const rivulet = new Rivulet({ signal, manifest, engineWorker: false });
 
 play({
-  create: (Hls) => new Hls({ ...rivuletHls(load) }),
+  create: (Hls) => new Hls({ ...rivuletHls(rivulet) }),
   traffic: () => {
-    if (!rivulet) return { peers: 0, peerBytes: 0, originBytes: 0, uploadedBytes: 0, wastedBytes: 0 };
     const { peers, peerBytes, originBytes, uploadedBytes, wastedBytes } = rivulet.stats;
     return { peers: peers.length, peerBytes, originBytes, uploadedBytes, wastedBytes };
   },

@@ -52,7 +52,7 @@ export async function checkChunks(setup: Setup): Promise<Found<Scripts>> {
       : []),
   ];
   const finding = worstOf([worker], ok(sentences.filter(Boolean).join(" ")));
-  return { ...finding, value: { version: undefined, engineUrl: undefined, responses: [], loaded } };
+  return { ...finding, value: { version: undefined, workerUrl: undefined, responses: [], loaded } };
 }
 
 /** What the loader imports on demand, and what that imports statically. */

@@ -107,13 +107,13 @@ function scriptNeeds(setup: Setup, scripts: Scripts | undefined): Need[] {
   const url = urlOf(src);
   if (tag && url)
     needs.push({ kind: "script", what: "rivulet.js", url, nonce, integrity, isInHtml: true, element: tag });
-  const engine = urlOf(scripts?.engineUrl?.href);
+  const engine = urlOf(scripts?.workerUrl?.href);
   // Without the nonce the engine is blocked like the tag, and the same fix allows both.
   const isTagBlocked = needs.some((need) =>
     [...setup.policies.keys()].some((policy) => policy.blocker(need)),
   );
   if (engine && !(isTagBlocked && engine.origin === url?.origin))
-    needs.push({ kind: "script", what: "rivulet-engine.js", url: engine, nonce });
+    needs.push({ kind: "script", what: "the engine's scripts", url: engine, nonce });
 
   const worker = workerUrlOf(setup);
   if (worker) needs.push({ kind: "worker", what: "the Service Worker", url: worker });

@@ -5,7 +5,6 @@ import type { Hasher, Transport } from "../../engine/ports.ts";
 import { memoryLimit } from "../../platform/device.ts";
 import type { CreatePeer } from "../../platform/webrtc/peer-connection.ts";
 import type { CreateEngine } from "../../runtime/running-engine.ts";
-import { noLoader } from "../bundle.ts";
 import { workerTimeoutMs } from "../deadlines.ts";
 import type { SessionParts } from "../session-parts.ts";
 import { MESSAGES_VERSION } from "./messages.ts";
@@ -15,7 +14,7 @@ import { WorkerEngine } from "./worker-engine.ts";
 const MAX_HELD_BYTES = 64 * MIB;
 const WORKER_DOWNLOAD_MS = 2 * second;
 
-interface PlacementParts extends Pick<SessionParts, "options" | "environment" | "bundle" | "problem"> {
+interface PlacementParts extends Pick<SessionParts, "options" | "environment" | "problem"> {
   readonly transport: Transport | CreatePeer;
   readonly hasher: Hasher;
 }
@@ -37,8 +36,7 @@ export function placeEngine(parts: PlacementParts): EnginePlacement {
   const settings = { store, quotaBytes, memoryBytes };
   const worker = new WorkerEngine({ started, createPeer: transport, store: settings, problem });
   // An engine in the page would first have to download the same code that the worker is waiting for.
-  const downloadMs = environment.workerScript ? WORKER_DOWNLOAD_MS : 0;
-  const waitMs = downloadMs + workerTimeoutMs(options);
+  const waitMs = WORKER_DOWNLOAD_MS + workerTimeoutMs(options);
   // A site that did not ask for a worker has nothing to fix.
   const onUnusable = options.engineWorker ? problem : undefined;
   return {
@@ -47,17 +45,9 @@ export function placeEngine(parts: PlacementParts): EnginePlacement {
   };
 }
 
-function inPage({
-  options,
-  environment,
-  bundle,
-  problem,
-  transport,
-  hasher,
-}: PlacementParts): EnginePlacement {
-  const { workerScript = bundle.workerScript ?? noLoader, store: open } = environment;
+function inPage({ options, environment, problem, transport, hasher }: PlacementParts): EnginePlacement {
   const maxHeldBytes = options.store === "indexeddb" ? memoryLimit(MAX_HELD_BYTES) : 0;
-  const preparing = workerScript().then((script) => {
+  const preparing = environment.workerScript().then((script) => {
     if (script.MESSAGES_VERSION !== MESSAGES_VERSION)
       throw new RivuletError("worker-unavailable", "rivulet-worker.js is from another release: update it.");
     return script.prepareEngine({
@@ -66,7 +56,7 @@ function inPage({
       hasher,
       maxHeldBytes,
       store: options,
-      open,
+      open: environment.store,
       problem,
       onCrash: environment.catchesCrashes ? problem : undefined,
     });

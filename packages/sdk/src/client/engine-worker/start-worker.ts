@@ -1,6 +1,6 @@
 import { trustedUrl } from "../../platform/trusted-url.ts";
 
-/** `rivulet-engine.js` runs an engine only in a worker of this name; developer tools show it too. */
+/** `rivulet-worker.js` runs an engine only in a worker of this name; developer tools show it too. */
 export const WORKER_NAME = "rivulet-engine";
 
 /** A worker's first message. */
@@ -18,7 +18,7 @@ export interface StartedWorker {
   readonly hello: Promise<WorkerHello | undefined>;
 }
 
-/** Starts `rivulet-engine.js` as a worker. Undefined where workers are not used. */
+/** Starts `rivulet-worker.js` as a worker. Undefined where workers are not used. */
 export function startWorker(url: string): StartedWorker | undefined {
   // Safari has data channels in workers, but no test runs there.
   if (typeof Worker !== "function" || navigator.vendor?.startsWith("Apple")) return undefined;

@@ -239,6 +239,6 @@ function ended(): RivuletError {
 function unusable(url: string, hello: WorkerHello | undefined): RivuletError {
   return new RivuletError(
     "worker-unavailable",
-    `The engine runs in the page, because ${url} ${hello ? "is from another release" : "does not run as a worker"}. Serve rivulet-engine.js of ${VERSION} from the page's own origin, and if you use a CSP, allow it in worker-src and \`rivulet\` in trusted-types.`,
+    `The engine runs in the page, because ${url} ${hello ? "is from another release" : "does not run as a worker"}. Serve rivulet-worker.js of ${VERSION} from the page's own origin, and if you use a CSP, allow it in worker-src and \`rivulet\` in trusted-types.`,
   );
 }

@@ -1,10 +1,17 @@
 import { second } from "../../base/time.ts";
 import { isPageEnding } from "../../platform/page-lifecycle.ts";
+import { SHARED } from "../../platform/page-shared.ts";
 import type { EarlyMedia } from "./early-media.ts";
 import { watchLargestPaint } from "./largest-paint.ts";
 import { type EarlyStart, MeasuredMedia, type MediaPage, type PlayerState } from "./measured-media.ts";
 import { addQuality, NO_QUALITY, type QualityStats } from "./quality-stats.ts";
-import { type MeasuredPage, QUALITY, WAITING_PLAYERS } from "./waiting-players.ts";
+
+/** A page's scripts share one `PageQuality`, under this key of the document. */
+export const QUALITY = Symbol.for(`${SHARED}quality`);
+
+export interface MeasuredPage {
+  [QUALITY]?: PageQuality;
+}
 
 /** One Rivulet's share of what its page measures. */
 export interface QualityReader {
@@ -27,9 +34,8 @@ interface Account {
 export function pageQuality(earlier?: Map<HTMLMediaElement, EarlyStart>): PageQuality | undefined {
   // Servers that render pages may define some of these: Angular has the classes, and no document.
   if (!globalThis.HTMLVideoElement || !globalThis.document || !globalThis.addEventListener) return undefined;
-  const page = document as MeasuredPage<PageQuality>;
-  page[QUALITY] ??= new PageQuality(new Map([...(earlier ?? []), ...(page[WAITING_PLAYERS]?.seen ?? [])]));
-  delete page[WAITING_PLAYERS];
+  const page = document as MeasuredPage;
+  page[QUALITY] ??= new PageQuality(new Map(earlier));
   for (const [media, { player }] of earlier ?? []) page[QUALITY].measure(media, player);
   earlier?.clear();
   return page[QUALITY];
@@ -48,11 +54,8 @@ export function readerFor(
   sizeOf: Account["sizeOf"],
   onChange?: () => void,
 ): QualityReader | undefined {
-  // A player that was given a promise has started measuring by itself, perhaps before the visitor's consent.
-  const isTooEarly =
-    visit.siteOptions.consent &&
-    visit.quality === visit.media &&
-    (QUALITY in document || WAITING_PLAYERS in document);
+  // Another instance may have measured before the visitor's consent.
+  const isTooEarly = visit.siteOptions.consent && visit.quality === visit.media && QUALITY in document;
   const reader = pageQuality(visit.media.seen)?.reader(sizeOf, onChange);
   if (isTooEarly) reader?.take();
   if (reader) visit.quality = reader;

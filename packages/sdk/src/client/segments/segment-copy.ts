@@ -1,4 +1,5 @@
 import { concatBytes, MIB } from "../../base/bytes.ts";
+import { marked } from "../../platform/origin/mark.ts";
 import type { RivuletRequestInit, SegmentDetails, SegmentTiming } from "./playback.ts";
 
 export type OnCopy = (bytes: Uint8Array, details: SegmentDetails) => unknown;
@@ -56,17 +57,26 @@ export function segmentCopy(
   };
 }
 
-/** Sends a player's request while no Rivulet is loaded, and copies the segment for one that may come. */
-export async function fetchAndCopy(
-  url: string,
-  init: SegmentInit,
-  onCopy: OnCopy,
-  onBypassed: OnBypassed,
-): Promise<Response> {
-  const startCopy: StartCopy = (response) => segmentCopy(init, response, onCopy, onBypassed);
-  if (init.ownLoader) return init.ownLoader(url, startCopy);
+/** A page in which no engine runs yet. */
+export interface SegmentHolder {
+  /** The page's own. */
+  readonly fetch: (input: RequestInfo | URL, init?: RequestInit) => Promise<Response>;
+  hold(url: string, bytes: Uint8Array, details: SegmentDetails): void;
+  bypassed(bytes: number): void;
+}
+
+/** Sends a player's request while no engine is loaded, and copies the segment for one that may come. */
+export async function fetchAndCopy(url: string, init: SegmentInit, holder: SegmentHolder): Promise<Response> {
+  const startCopy: StartCopy = (response) =>
+    segmentCopy(
+      init,
+      response,
+      (bytes, details) => holder.hold(url, bytes, details),
+      (bytes) => holder.bypassed(bytes),
+    );
+  if (init.ownLoader) return init.ownLoader(marked(url), startCopy);
   const requestedAt = performance.now();
-  const response = await fetch(url, init);
+  const response = await holder.fetch(marked(url), init);
   const respondedAt = performance.now();
   if (response.ok) {
     const { add, end } = startCopy(response);

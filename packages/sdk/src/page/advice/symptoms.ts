@@ -4,7 +4,6 @@ import { fixedWaitMs } from "../../client/deadlines.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { pageNotes, playsExcluded } from "../../client/page-notes.ts";
-import type { Rivulet } from "../../client/rivulet.ts";
 import { listen } from "../../platform/abort.ts";
 import { observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
@@ -12,6 +11,7 @@ import type { Versioned } from "../../platform/other-release.ts";
 import { SHARED } from "../../platform/page-shared.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import type { Problem } from "../../protocol/advice/problems.ts";
+import type { BaseRivulet } from "../base-rivulet.ts";
 import { watchLargeLoads } from "../large-loads.ts";
 
 /** Under this key an instance has its `Symptoms`, for the debug panel. */
@@ -64,7 +64,7 @@ export interface AdviceScript {
  * load the script that finds the cause.
  */
 export class Symptoms {
-  declare readonly rivulet: Pick<Rivulet, "stats" | "error" | "lists" | "lookUp" | "on">;
+  declare readonly rivulet: Pick<BaseRivulet, "stats" | "error" | "lists" | "lookUp" | "on">;
   declare readonly page: ObservedPage;
   readonly problems: Problem[] = [];
   declare file: { readonly url: string; readonly isVideo?: boolean; readonly isShort?: boolean } | undefined;
@@ -188,7 +188,7 @@ export class Symptoms {
 }
 
 /** One lucky segment must not hide a mistake for the rest of the visit. */
-export function isSharing({ peerBytes, uploadedBytes, originBytes }: Rivulet["stats"]): boolean {
+export function isSharing({ peerBytes, uploadedBytes, originBytes }: BaseRivulet["stats"]): boolean {
   return peerBytes + uploadedBytes > originBytes / 10;
 }
 

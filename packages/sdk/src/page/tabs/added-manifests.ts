@@ -1,7 +1,7 @@
-import type { Rivulet } from "../../client/rivulet.ts";
+import type { Client } from "../../client/client.ts";
 import type { ManifestCall } from "./messages.ts";
 
-type Engine = Pick<Rivulet, ManifestCall>;
+type Engine = Pick<Client, ManifestCall>;
 
 /** The manifests that a site's tabs have added to their shared engine. Each stays while any tab uses it. */
 export class AddedManifests {

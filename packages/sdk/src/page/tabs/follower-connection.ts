@@ -1,13 +1,13 @@
 import { RivuletError, toPlain } from "../../base/errors.ts";
+import type { Client } from "../../client/client.ts";
 import type { RivuletEvents } from "../../client/events.ts";
-import type { Rivulet } from "../../client/rivulet.ts";
 import type { Load } from "../../platform/loads.ts";
 import type { AddedManifests } from "./added-manifests.ts";
-import type { FollowerMessage, LeaderMessage } from "./messages.ts";
+import type { EngineCall, FollowerMessage, LeaderMessage } from "./messages.ts";
 import { RemoteFetchServer } from "./remote-fetch.ts";
 
 interface FollowerConnectionParts {
-  readonly engine: Rivulet;
+  readonly engine: Client;
   readonly manifests: AddedManifests;
   readonly onLoads: (loads: readonly Load[]) => void;
   readonly onUpload: (enabled: boolean) => void;
@@ -18,7 +18,7 @@ interface FollowerConnectionParts {
 export class FollowerConnection {
   readonly #channel: BroadcastChannel;
   readonly #server: RemoteFetchServer;
-  readonly #engine: Rivulet;
+  readonly #engine: Client;
   /** Removes the listener of each event that the follower listens to. */
   readonly #stops = new Map<keyof RivuletEvents, () => void>();
 
@@ -31,6 +31,10 @@ export class FollowerConnection {
     this.#server = new RemoteFetchServer({ post: (message) => this.send(message) }, (url, init) =>
       engine.fetchListed(url, init),
     );
+    const call = async (name: EngineCall, args: readonly unknown[]): Promise<unknown> =>
+      name === "addManifest" || name === "removeManifest"
+        ? manifests.call(this, name, args[0] as string)
+        : Reflect.apply(engine[name], engine, args);
     this.#channel.onmessage = ({ data }: MessageEvent<FollowerMessage>) => {
       if (data.type === "listen") this.#listen(data.name);
       else if (data.type === "gone") onGone();
@@ -38,23 +42,19 @@ export class FollowerConnection {
       else if (data.type === "prefetch") engine.prefetchFor(this, data.wishes);
       else if (data.type === "loaded") onLoads(data.loads);
       else if (data.type === "keep") void engine.keep(data.url, data.bytes, data.details);
-      else if (data.type === "seed-track") void engine.seedTrack?.(data.url, data.playback);
+      else if (data.type === "seed-track") void engine.seedTrack(data.url, data.playback);
       else if (data.type === "bypassed") engine.bypassed(data.bytes);
       else if (data.type === "quality") engine.measured(data.period);
       else if (data.type === "pause-prefetch") engine.pausePrefetch(data.playlist);
       else if (data.type === "upload") onUpload(data.enabled);
       else if (data.type === "stop-seeding") engine.stopSeeding(data.playlist);
       else if (data.type === "call")
-        manifests
-          .call(this, data.name, data.url)
-          .then(() => undefined, toPlain)
-          .then((error) => this.send({ type: "called", id: data.id, error }))
-          .catch(() => undefined);
-      else if (data.type === "search")
-        engine
-          .search(data.words, data.options)
-          .catch(toPlain)
-          .then((found) => this.send({ type: "found", id: data.id, found }))
+        call(data.name, data.args)
+          .then(
+            (result) => ({ result }),
+            (error) => ({ error: toPlain(error) }),
+          )
+          .then((outcome) => this.send({ type: "called", id: data.id, ...outcome }))
           // The follower has left meanwhile.
           .catch(() => undefined);
       else this.#server.receive(data);

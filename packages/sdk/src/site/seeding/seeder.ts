@@ -1,8 +1,8 @@
 import { KIB } from "../../base/bytes.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
+import type { Client } from "../../client/client.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
-import type { Rivulet } from "../../client/rivulet.ts";
 import { decodedUrl, isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import type { Load, PlayerLoad, RequestLoad, ResponseLoad } from "../../platform/loads.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
@@ -11,7 +11,7 @@ import type { CachedBytes, CachedPart, CacheQuery } from "./cache-reader.ts";
 import { ListedLoad } from "./listed-load.ts";
 
 export interface SeederParts {
-  readonly engine: Pick<Rivulet, "sizeOf" | "adopt" | "has" | "used" | "catalogue">;
+  readonly engine: Pick<Client, "sizeOf" | "adopt" | "has" | "used" | "catalogue">;
   readonly cache: HttpCache;
   /** At most this much is read from the HTTP cache in one visit: more would evict what was just stored. */
   readonly quotaBytes: number;

@@ -1,9 +1,10 @@
 import { attempt } from "../../base/attempt.ts";
+import type { Playback } from "../../client/segments/playback.ts";
 import { say } from "../../platform/console.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
-/** A player's Rivulet; undefined while there is none, and segments then come from the origin. */
-export type CurrentSource = () => SegmentSource | undefined;
+/** A player's Rivulet; undefined while there is none, and segments then come from the origin. `playback`: of a segment that needs it. */
+export type CurrentSource = (playback?: Playback) => SegmentSource | undefined;
 
 /** What an adapter uses of a source. Only `fetch` and `authHeaders` can throw, which leaves the segment to the player. */
 export interface GuardedSource extends Required<SegmentSource> {
@@ -26,12 +27,13 @@ export function guardedSource(current: CurrentSource): GuardedSource {
   return {
     guard,
     report,
-    fetch: (url, init) => (current() ?? globalThis).fetch(url, init),
+    fetch: (url, init) => (current(init?.playback) ?? globalThis).fetch(url, init),
     bypassed: (bytes) => guard(() => current()?.bypassed?.(bytes)),
     pausePrefetch: (playlist) => guard(() => current()?.pausePrefetch?.(playlist)),
     measure: (media, player) => guard(() => current()?.measure?.(media, player)),
     get authHeaders() {
-      return current()?.authHeaders;
+      const source = current();
+      return source ? source.authHeaders : "unknown";
     },
     get line() {
       return guard(() => current()?.line);

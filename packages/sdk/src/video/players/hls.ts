@@ -12,15 +12,10 @@ export type { LazySegmentSource, RivuletHlsConfig, SegmentSource };
  */
 export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
   // With an empty config, hls.js keeps its defaults.
-  return guarded(() => configFor(given)) ?? ({} as RivuletHlsConfig);
+  return guarded(() => hlsConfig(lazySource(given))) ?? ({} as RivuletHlsConfig);
 }
 
 /** Attaches every hls.js player that is created from now on. */
 export function installRivuletHls(player: typeof Hls, source: LazySegmentSource): void {
-  guarded(() => installHls(player, configFor(source)));
-}
-
-function configFor(given: LazySegmentSource): RivuletHlsConfig {
-  const source = lazySource(given);
-  return hlsConfig(() => source);
+  guarded(() => installHls(player, hlsConfig(lazySource(source))));
 }

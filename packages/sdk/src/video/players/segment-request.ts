@@ -66,7 +66,7 @@ function shortestTimeoutMs({ timeoutsMs = [], stallTimeoutMs = 0 }: SegmentReque
 }
 
 /** False, with a line on the console, for a request that has a header or cookies that `authHeaders` does not name. */
-export function isShareable(
+function isShareable(
   url: string,
   { headers, credentials }: RequestInit,
   authHeaders: SegmentSource["authHeaders"],

@@ -8,7 +8,7 @@ export interface SegmentSource {
   fetch(url: string, init?: RivuletRequestInit): Promise<Response>;
   /** The bandwidth estimate; undefined before the first measurement. */
   readonly line: Line | undefined;
-  /** The option of that name. `unknown`: the Rivulet is still loading, and `fetch` decides. */
+  /** The option of that name. `unknown`: there is no Rivulet yet. */
   readonly authHeaders?: readonly string[] | "unknown" | undefined;
   /** Counts a segment, or a part of one, that the player loaded itself. */
   bypassed?(bytes: number): void;

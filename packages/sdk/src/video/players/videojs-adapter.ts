@@ -45,7 +45,9 @@ export function attachVideojs(player: VideojsPlayer, current: CurrentSource): ()
     const vhs = tech?.vhs;
     if (!vhs || extended.get(vhs)) return;
     extended.set(vhs, true);
-    source.measure(tech.el() as HTMLMediaElement, { bitrate: () => playingBitrate(tech) });
+    const state = { bitrate: () => playingBitrate(tech) };
+    const measure = () => source.measure(tech.el() as HTMLMediaElement, state);
+    measure();
     // With the player, and for `reset` and the next source.
     vhs.on?.("dispose", pausePrefetch);
     // Not a hook of the player, which would switch the page's global hooks off. Hooks are members of this function.
@@ -54,6 +56,8 @@ export function attachVideojs(player: VideojsPlayer, current: CurrentSource): ()
         const segment = isAttached && source.guard(() => segmentOf(tech, vhs, options));
         if (!segment) return send(options, callback);
         playlist = segment.stream?.playlist;
+        // Rivulet may be loaded after the player.
+        measure();
         return requestSegment({ source, segment, send }, options, callback);
       },
     });

@@ -11,15 +11,10 @@ export type { LazySegmentSource, SegmentSource, VideojsLibrary, VideojsPlayer };
  * @throws RivuletError `bad-option` when `player` is no player, or is attached already.
  */
 export function rivuletVideojs(player: VideojsPlayer, given: LazySegmentSource): () => void {
-  return guarded(() => attachVideojs(player, currentOf(given))) ?? (() => undefined);
+  return guarded(() => attachVideojs(player, lazySource(given))) ?? (() => undefined);
 }
 
 /** Attaches all Video.js players, present and future. */
 export function installRivuletVideojs(videojs: VideojsLibrary, given: LazySegmentSource): void {
-  guarded(() => installVideojs(videojs, currentOf(given)));
-}
-
-function currentOf(given: LazySegmentSource): () => SegmentSource {
-  const source = lazySource(given);
-  return () => source;
+  guarded(() => installVideojs(videojs, lazySource(given)));
 }

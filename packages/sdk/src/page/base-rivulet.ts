@@ -11,20 +11,20 @@ import { checkPlaylist, checkUpload } from "../client/policy/seeding-arguments.t
 import type { Sharing, SharingPolicy } from "../client/policy/sharing.ts";
 import { checkMeasured, type PlayerState } from "../client/quality/measured-media.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
-import { fetchAndCopy } from "../client/segments/segment-copy.ts";
+import { fetchAndCopy, type SegmentHolder } from "../client/segments/segment-copy.ts";
 import { afterSetup } from "../client/setup-wait.ts";
 import type { RivuletStats } from "../client/stats/statistics.ts";
 import { abortWith, throwIfAborted } from "../platform/abort.ts";
 import { warnInConsole, warnOfDestroyed } from "../platform/console.ts";
-import { marked } from "../platform/origin/mark.ts";
 import { abortable } from "../platform/timers.ts";
 import { parseUrl } from "../platform/urls.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 import type { AwakePage, PageEngine, PageParts } from "./awake-page.ts";
 
-/** What a `SharedRivulet` needs of its page. It stands in for the engine until one runs. */
+/** What a `BaseRivulet` needs of its page. It stands in for the engine until one runs. */
 export interface TabEnvironment
-  extends Pick<SharedRivulet, "stats" | "measure" | "bypassed" | "stopSeeding"> {
+  extends Pick<BaseRivulet, "stats" | "measure" | "stopSeeding">,
+    SegmentHolder {
   /** Those that the next engine gets. */
   readonly options: Pick<GivenOptions, "upload">;
   /** What relative URLs are relative to now. */
@@ -33,15 +33,13 @@ export interface TabEnvironment
   /** With `gateways`: fetches `ipfs:` URLs, which needs neither an engine nor consent. */
   readonly ipfs?: Promise<typeof fetch> | undefined;
   /** Called once. Resolves when the page is awake. Rejects when it cannot share. */
-  join(parts: PageParts, rivulet: SharedRivulet): Promise<AwakePage>;
+  join(parts: PageParts, rivulet: BaseRivulet): Promise<AwakePage>;
   /** Starts the engine now, or with the visitor's consent. */
   wake(): void;
   /** Settles when a request has waited long enough for `join`. False: it must not wait for the engine either. */
   waitFor(url: string, segment: RivuletRequestInit): Promise<boolean>;
   /** The response for a segment that an earlier page has stored, while no engine runs. */
   readonly stored?: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
-  /** Holds a segment for an engine that does not run yet. */
-  hold(url: string, bytes: Uint8Array, details: SegmentDetails): void;
   /** Replaces the option `upload`. */
   setUpload(enabled: boolean): void;
   /** In place of `close`, when the page turns out to be unable to share. */
@@ -52,16 +50,18 @@ export interface TabEnvironment
 }
 
 /**
- * The script tag's `Rivulet`. All tabs share one engine, which the tab with the `role` `leader` runs: `stats` covers them
- * all, `destroy` leaves the others running, and a manifest stays while any tab wants it. `ready` also waits for consent.
+ * Fetches listed files from peers, verified by hash, and falls back to the origin. `new Rivulet(options)` never throws: a bad
+ * option rejects `ready` and emits `problem`. The script tag's instances have the same members. With the tag, a site's tabs
+ * share one engine: `stats` covers them all, `destroy` leaves the others running, and a manifest stays while any tab wants it.
  *
  * The engine is loaded when there is a peer. Until then:
- * - `ready`, `state`, `lists`, `sizeOf`, `lookUp`, `search`, `addManifest`, `removeManifest` and `fetch` of a file start it;
+ * - `fetch` of a file, and the members that depend on a manifest or on the engine's state, start it;
  * - `on`, `prefetch`, `measure` and `keep` are queued for it;
  * - `setUpload` and `stopSeeding` apply without it;
  * - `fetch` of a segment goes to the origin, and the other members describe a page without peers.
  */
-export class SharedRivulet {
+export class BaseRivulet {
+  /** The SDK's version, such as `1.2.3`. */
   static readonly version: string = VERSION;
   readonly #options: GivenOptions;
   readonly #environment: TabEnvironment;
@@ -70,6 +70,7 @@ export class SharedRivulet {
   readonly #eventNames = new Set<keyof RivuletEvents>();
   readonly #stoppedTitles = new Set<string>();
   readonly #destroyed = new AbortController();
+  readonly #page: PageParts;
   readonly #joining: Promise<AwakePage>;
   readonly #ready: Promise<void>;
   #joined: AwakePage | undefined;
@@ -89,17 +90,15 @@ export class SharedRivulet {
       if (environment.pageUrl) warnInConsole(error);
       this.#emitter.emit("problem", error);
     };
-    const joining = environment.join(
-      {
-        signal,
-        emitter: this.#emitter,
-        eventNames: this.#eventNames,
-        stoppedTitles: this.#stoppedTitles,
-        named: () => this.#named,
-        onFail,
-      },
-      this,
-    );
+    this.#page = {
+      signal,
+      emitter: this.#emitter,
+      eventNames: this.#eventNames,
+      stoppedTitles: this.#stoppedTitles,
+      named: () => this.#named,
+      onFail,
+    };
+    const joining = environment.join(this.#page, this);
     joining.then((joined) => {
       this.#joined = joined;
     }, onFail);
@@ -108,12 +107,18 @@ export class SharedRivulet {
     this.#ready.catch(() => undefined);
   }
 
-  /** Whichever tab has the engine. Waits for the visitor's consent. */
+  /** Resolves when the engine runs, after any consent. If it rejects, the origin serves everything, and a failed manifest is retried. */
   get ready(): Promise<void> {
     this.#environment.wake();
     return this.#ready;
   }
 
+  /**
+   * A drop-in for the global `fetch`. Peers can serve a GET for a listed URL that follows redirects and has no `integrity`,
+   * no headers except `Range`, `Accept`, `Accept-Language` and those for tracing, and no cache mode `no-store`, `reload` or
+   * `only-if-cached`.
+   * @throws what `fetch` throws: the signal's reason on abort, a TypeError when the origin fails too.
+   */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
     const environment = this.#environment;
     const since = performance.now();
@@ -122,25 +127,19 @@ export class SharedRivulet {
     // The page's URL may change before the origin request is sent.
     const url = request?.url ?? this.#absolute(String(input));
     const send = async () =>
-      ((url.startsWith("ipfs:") && (await environment.ipfs)) || fetch)(request ?? url, init);
+      ((url.startsWith("ipfs:") && (await environment.ipfs)) || environment.fetch)(request ?? url, init);
     if (playback && !playback.bytes) pageNotes().segment = { url, playback };
     if (playback && this.#destroyed.signal.aborted) warnOfDestroyed();
     this.#stoppedTitles.delete(playback?.playlist ?? "");
-    if (!environment.hasConsent || this.#destroyed.signal.aborted || !/^get$/i.test(method)) return send();
-    const isSegment = init && playback && !playback.bytes && !request && url.startsWith("http");
-    const sendAndCopy = () =>
-      isSegment
-        ? fetchAndCopy(
-            marked(url),
-            init,
-            (bytes, details) => environment.hold(url, bytes, details),
-            (bytes) => environment.bypassed(bytes),
-          )
-        : send();
+    if (!environment.hasConsent || this.#destroyed.signal.aborted) return send();
+    const isGet = /^get$/i.test(method);
+    const isSegment = isGet && init && playback && !playback.bytes && !request && url.startsWith("http");
+    const sendAndCopy = () => (isSegment ? fetchAndCopy(url, init, environment) : send());
     if (this.#error) return environment.isOriginOnly ? sendAndCopy() : send();
     throwIfAborted(signal);
     const isStarting = !this.#running;
-    const mayWait = await abortable(environment.waitFor(url, isSegment ? init : {}), signal ?? undefined);
+    const mayWait =
+      isGet && (await abortable(environment.waitFor(url, isSegment ? init : {}), signal ?? undefined));
     const stored = isSegment && !this.#running && (await environment.stored?.(url, init));
     if (stored) return stored;
     if (this.#joined) {
@@ -151,6 +150,21 @@ export class SharedRivulet {
     return sendAndCopy();
   }
 
+  /** Like `fetch`, but undefined where only the origin can respond: the URL is not listed, or no first byte arrived. */
+  async fetchListed(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response | undefined> {
+    const since = performance.now();
+    const request = isInstance(input, Request) ? input : undefined;
+    const url = request?.url ?? this.#absolute(String(input));
+    const { signal = request?.signal, playback } = init ?? {};
+    const joined = await abortable(this.#awakeInTime(url, init), signal ?? undefined);
+    const left = playback && afterSetup(playback, performance.now() - since);
+    return joined?.fetchListed(request ?? url, left ? { ...init, playback: left } : init);
+  }
+
+  /**
+   * Counts and seeds a video segment that a player loaded from the origin without `fetch`. It takes ownership of the bytes.
+   * Never rejects.
+   */
   async keep(url: string, bytes: Uint8Array, details: SegmentDetails = {}): Promise<void> {
     const href = this.#absolute(url);
     if (this.#running) await this.#running.keep(href, bytes, details);
@@ -158,30 +172,70 @@ export class SharedRivulet {
       this.#environment.hold(href, bytes, details);
   }
 
+  /** A player has paused buffering: no more segments of its `playback.playlist` are prefetched until its next request. */
   pausePrefetch(playlist: string | undefined): void {
     this.#tab?.pausePrefetch(playlist);
   }
 
+  /** Counts the bytes of a segment that a player loaded itself, and that peers cannot serve. */
   bypassed(bytes: number): void {
     (this.#running ?? this.#environment).bypassed(bytes);
   }
 
+  /**
+   * Measures an element that Rivulet does not find itself, or adds what its player knows. No element counts twice.
+   * @throws RivuletError `bad-option`.
+   */
   measure(media: HTMLMediaElement, player?: PlayerState): void {
     checkMeasured(media, player);
     this.#environment.measure(media, player);
   }
 
+  /**
+   * Finds files by name, ignoring case and accents, on connected peers and up to 128 `searchable` overlay peers.
+   * @throws RivuletError `bad-option`.
+   */
   async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
-    return (await this.#ifAwake())?.search(words, options) ?? [];
+    return (await this.#onceRunning())?.search(words, options) ?? [];
   }
 
-  /** All tabs use the manifest, until each that added it has removed it or is closed. */
+  /** Verifies, caches and seeds the whole pieces in bytes that the page loaded itself. Resolves with the bytes accepted. */
+  async adopt(url: string, bytes: Uint8Array, offset = 0): Promise<number> {
+    const href = this.#absolute(url);
+    return (await this.#onceRunning())?.adopt(href, bytes, offset) ?? 0;
+  }
+
+  /** False when a different manifest has been published since this one was loaded. True if the check fails. */
+  async isCurrent(): Promise<boolean> {
+    return (await this.#onceRunning())?.isCurrent() ?? true;
+  }
+
+  /** Starts or stops prefetching a file from peers, last piece first, while the page downloads its beginning itself. */
+  prefetchFromEnd(url: string, isOn: boolean): void {
+    this.#wantedTab?.prefetchFromEnd(this.#absolute(url), isOn);
+  }
+
+  /** True when all pieces of the URL's resource are cached and verified. A follower tab returns the reply to its previous call. */
+  has(url: string): boolean {
+    return this.#wantedTab?.has(this.#absolute(url)) ?? false;
+  }
+
+  /** Whether the page has peers, connected or being dialled. Undefined while that is unknown. */
+  get company(): boolean | undefined {
+    const tab = this.#wantedTab;
+    return tab ? tab.company : false;
+  }
+
+  /**
+   * Uses another manifest as well; the last to list a URL wins. Requests wait for it, so you need not.
+   * @throws RivuletError why Rivulet is not running or the manifest cannot be used, or `too-many-manifests`.
+   */
   async addManifest(url: string): Promise<void> {
     const href = this.#absolute(url);
     await (await this.#wake()).addManifest(href);
   }
 
-  /** For a manifest that this tab added. */
+  /** Stops using a manifest. Its pieces stay cached. Responses in flight complete, for the last 16 manifests removed. */
   async removeManifest(url: string): Promise<void> {
     const href = this.#absolute(url);
     await this.#wake().then(
@@ -190,23 +244,30 @@ export class SharedRivulet {
     );
   }
 
+  /** As `sizeOf`, but it waits as `fetch` does: for the manifest and, if that is split, for the URL's part. */
   async lookUp(url: string): Promise<number | undefined> {
     const href = this.#absolute(url);
-    await (await this.#ifAwake())?.lookUp(href);
+    await (await this.#awakeInTime())?.lookUp(href);
     return this.sizeOf(href);
   }
 
+  /**
+   * Prefetches files, folders, globs, or pages with what they load: from peers only, while idle, latest call first.
+   * @throws RivuletError `bad-option`.
+   */
   prefetch(urls: PrefetchUrls): void {
+    // A server that renders the page has nothing that URLs could be relative to.
+    if (this.#environment.isOriginOnly && !this.#environment.pageUrl) return;
     this.#named = withNamed(this.#named, urls, this.#environment.pageUrl);
     this.#joined?.sendWishes();
   }
 
-  /** Of all tabs together, once an engine runs. */
+  /** Current stats: bytes by source, by peer and by resource. */
   get stats(): RivuletStats {
     return this.#tab?.stats ?? this.#environment.stats;
   }
 
-  /** Until an engine runs, `because` has only `consent` and `upload`. */
+  /** Whether this page downloads from peers and uploads to them, and which policies prevent that. */
   get sharing(): Sharing {
     const { hasConsent, options } = this.#environment;
     const because: SharingPolicy[] = hasConsent ? [] : ["consent"];
@@ -214,13 +275,20 @@ export class SharedRivulet {
     return this.#tab?.sharing ?? { downloads: false, uploads: false, because };
   }
 
-  /** Nothing is uploaded while any tab has uploads off. */
+  /**
+   * Switches uploads off or on, in place of the option `upload`. The visitor's conditions and the site's policy still apply.
+   * Tabs that share an engine upload only while none of them has uploads off.
+   * @throws RivuletError `bad-option`.
+   */
   setUpload(enabled: boolean): void {
     this.#environment.setUpload(checkUpload(enabled));
     this.#tab?.setUpload(enabled);
   }
 
-  /** For all tabs, until a player in any of them requests the title again. */
+  /**
+   * Stops seeding a title until a player requests it again. `playlist` is the URL that the player was given.
+   * @throws RivuletError `bad-option`.
+   */
   stopSeeding(playlist: string): void {
     const href = checkPlaylist(playlist, this.#environment.pageUrl);
     this.#stoppedTitles.add(href);
@@ -228,14 +296,17 @@ export class SharedRivulet {
     this.#tab?.stopSeeding(href);
   }
 
+  /** The option of that name, by which player integrations decide which requests to pass on. */
   get authHeaders(): readonly string[] | undefined {
     return this.#options?.authHeaders;
   }
 
+  /** The bandwidth estimate: throughput and time to first byte. Undefined before the first measurement. */
   get line(): Line | undefined {
     return this.#tab?.line;
   }
 
+  /** `starting`, `running`, `origin-only` or `destroyed`. */
   get state(): RivuletState["state"] {
     // Pages poll for `running`.
     this.#environment.wake();
@@ -243,25 +314,29 @@ export class SharedRivulet {
     return this.#error ? "origin-only" : (this.#tab?.state ?? "starting");
   }
 
+  /** Why everything comes from the origin, when it does. */
   get error(): RivuletError | undefined {
     return this.#error ?? this.#tab?.error;
   }
 
-  /** Whether this tab has the engine, or uses the leader's; undefined before it joins the others. */
+  /** With the script tag, whether this tab runs the engine or uses the leader's. Undefined before it joins the other tabs. */
   get role(): "leader" | "follower" | undefined {
     return this.#tab?.role;
   }
 
+  /** True for a URL that the manifest lists; false while the manifest is not loaded. */
   lists(url: string): boolean {
     return this.sizeOf(url) !== undefined;
   }
 
+  /** The listed size of a resource in bytes; undefined when the manifest does not list it. */
   sizeOf(url: string): number | undefined {
-    this.#environment.wake();
+    const tab = this.#wantedTab;
     const absolute = parseUrl(url, this.#environment.pageUrl);
-    return absolute && this.#tab?.sizeOf(absolute.href);
+    return absolute && tab?.sizeOf(absolute.href);
   }
 
+  /** Adds a listener; the function it returns removes it. */
   on<Name extends keyof RivuletEvents>(
     name: Name,
     listener: (event: RivuletEvents[Name]) => void,
@@ -275,16 +350,21 @@ export class SharedRivulet {
     this.#emitter.off(name, listener);
   }
 
-  /** Ends this instance; the other tabs continue. Its `fetch` is the page's own from now on. */
+  /** Closes all connections and streams. Afterwards `fetch` forwards to the global one. */
   async destroy(): Promise<void> {
     abortWith(this.#destroyed, new RivuletError("destroyed", "Rivulet was destroyed."));
     this.#environment.close();
-    await this.#joined?.left;
+    await this.#page.left;
     this.#emitter.clear();
   }
 
   get #tab(): PageEngine | undefined {
     return this.#joined?.role.tab;
+  }
+
+  get #wantedTab(): PageEngine | undefined {
+    this.#environment.wake();
+    return this.#tab;
   }
 
   get #running(): PageEngine | undefined {
@@ -296,9 +376,15 @@ export class SharedRivulet {
     return this.#joining;
   }
 
-  /** Undefined without consent, and after a failure. */
-  async #ifAwake(): Promise<AwakePage | undefined> {
-    return this.#environment.hasConsent ? this.#wake().catch(() => undefined) : undefined;
+  /** Waits for the engine no longer than `fetch` does. Undefined without consent, and after a failure. */
+  async #awakeInTime(url = "", init: RivuletRequestInit = {}): Promise<AwakePage | undefined> {
+    this.#environment.wake();
+    if (this.#environment.hasConsent && !this.#error) await this.#environment.waitFor(url, init);
+    return this.#joined;
+  }
+
+  async #onceRunning(): Promise<PageEngine | undefined> {
+    return (await this.#awakeInTime())?.role.running();
   }
 
   /** The engine reports what is no URL. */
