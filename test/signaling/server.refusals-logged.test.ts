@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type LogFields, SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import type { LogFields } from "#signaling/monitoring/logger.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { runningServer } from "../support/signaling/running-server.ts";
 import { refusedUpgrade, TestClient } from "../support/signaling/test-client.ts";
 

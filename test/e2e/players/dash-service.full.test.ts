@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { BrowserContext } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { type IsWithheld, withhold } from "#test/support/withhold.ts";
 import { root } from "../../../scripts/root.ts";
 import { shareChromium } from "../../support/chromium.ts";

@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { startCommand } from "#test/support/cli/start-command.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { plant, runCli, startCli } from "../../support/cli/run-cli.ts";
 
 /** The arguments that seed a folder in which one of two files differs from the manifest. */

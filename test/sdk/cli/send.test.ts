@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { startCommand } from "#test/support/cli/start-command.ts";
 import { fullTest } from "#test/support/full.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { plant, runCli, startCli } from "../../support/cli/run-cli.ts";
 import { freePort } from "../../support/free-port.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";

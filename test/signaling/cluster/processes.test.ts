@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { fullTest, isFull } from "#test/support/full.ts";
 import { RedisServer } from "#test/support/redis-server.ts";
 import { lengthenTimeouts } from "#test/support/signaling/long-timeouts.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { CliProcess } from "../../support/signaling/cli-process.ts";
 import { contentNo, dialNo, type Identity, identity } from "../../support/signaling/identities.ts";
 import { TestClient } from "../../support/signaling/test-client.ts";

@@ -6,7 +6,7 @@ import { Cluster } from "#signaling/cluster/cluster.ts";
 import { MemoryHub } from "#signaling/cluster/memory.ts";
 import { CLUSTER_VERSION } from "#signaling/cluster/messages.ts";
 import { ClusterRunner } from "#signaling/cluster/runner.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { SWARM } from "../../support/signaling/cluster-stage.ts";
 import { SimSwarms } from "../../support/signaling/sim-swarms.ts";
 import { waitFor } from "../../support/wait-for.ts";

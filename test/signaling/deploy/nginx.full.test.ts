@@ -4,7 +4,7 @@ import { after, before, test } from "node:test";
 import type { ClientOptions } from "ws";
 import { SIGNAL_VERSION } from "#sdk/protocol/signaling/limits.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { freePort } from "../../support/free-port.ts";
 import { identity } from "../../support/signaling/identities.ts";
 import { nginxLogs, startNginx } from "../../support/signaling/nginx-proxy.ts";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { LogOutput } from "#signaling/monitoring/logger.ts";
+import { logOutput } from "#signaling/monitoring/logger.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
@@ -51,7 +51,7 @@ fullTest(
   "lines that nobody reads wait, come in their order, and those that were too many are counted",
   async (t) => {
     const { open, fill, read } = pipe(t);
-    const output = new LogOutput(open(constants.O_WRONLY | constants.O_NONBLOCK));
+    const output = logOutput(open(constants.O_WRONLY | constants.O_NONBLOCK));
     output.write("first\n");
     assert.equal(read(), "first\n", "what can be written is written at once");
     fill();

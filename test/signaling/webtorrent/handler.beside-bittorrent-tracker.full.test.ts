@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { type Arrive, atTracker, webTorrentTrackerContract } from "../../contracts/webtorrent-tracker.ts";
 import { hashNo, offerIdNo } from "../../support/signaling/tracker-texts.ts";
 import { startBittorrentTracker } from "../../support/third-party/bittorrent-tracker.ts";

@@ -1,5 +1,5 @@
 import { startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { webTorrentTrackerContract } from "../../contracts/webtorrent-tracker.ts";
 
 webTorrentTrackerContract("Rivulet", async () => {

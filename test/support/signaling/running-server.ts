@@ -1,8 +1,9 @@
 import type { TestContext } from "node:test";
 import type { ConnectBackplane } from "#signaling/cluster/backplane.ts";
 import { type SignalingOptions, type SignalingServer, startSignalingServer } from "#signaling/index.ts";
-import { type Logger, SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import type { Logger } from "#signaling/monitoring/logger.ts";
 import type { Runtime } from "#signaling/ports.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 
 /** No rate limit refills, and no deadline passes. */
 export const STOPPED_CLOCK: Partial<Runtime> = { now: () => 0 };

@@ -1,4 +1,4 @@
-import { constants, openSync, writeSync } from "node:fs";
+import { constants, openSync, Utf8Stream } from "node:fs";
 import { isatty } from "node:tty";
 import { second } from "@rivulet/sdk/protocol";
 import { type DestinationStream, pino, stdSerializers, stdTimeFunctions } from "pino";
@@ -33,14 +33,6 @@ export function jsonLogger(level: LogLevel, output: DestinationStream = standard
   );
 }
 
-/** For tests, and for programs that want no log. */
-export const SILENT_LOGGER: Logger = {
-  debug: () => {},
-  info: () => {},
-  warn: () => {},
-  error: () => {},
-};
-
 /**
  * A URL's whole query, as `%74oken=` names a token just like `token=`. It ends before a quotation mark and the backslash
  * that escapes one, so that the line stays valid JSON.
@@ -65,78 +57,52 @@ function redactedQuery(query: string, at: number, text: string): string {
 
 /** Bytes of lines that wait for a slow reader: some thousands of lines. Further ones are lost. */
 const MAX_WAITING_BYTES = 1024 * 1024;
+/** `PIPE_BUF`: a pipe takes this much whole or not at all, so no line is mixed with those of other processes. */
+const ATOMIC_BYTES = 4096;
 const RETRY_MS = second / 4;
 /** How long the end of the process is delayed for a slow reader. */
 const FINISH_TIMEOUT_MS = second / 2;
-const FINISH_RETRY_MS = 10;
 
 /**
  * Writes lines synchronously where possible, because the last lines before a crash matter most. It never blocks: while
  * the reader is slow or gone, or the disk is full, lines wait. Those that do not fit are counted, and the count is logged
  * when there is room again.
+ * @param fd a pipe, a socket or a terminal must be non-blocking, or a reader that has stopped would stop the process
  */
-export class LogOutput {
-  readonly #fd: number;
-  readonly #format: (line: string) => string;
-  #waiting: Buffer[] = [];
-  #waitingBytes = 0;
-  #lost = 0;
-  #retry: NodeJS.Timeout | undefined;
-
-  /** A pipe, a socket or a terminal must be non-blocking, or a reader that has stopped would stop the process. */
-  constructor(fd: number) {
-    this.#fd = fd;
-    this.#format = isatty(fd) ? plainLine : (line) => line;
-  }
-
-  write(line: string): void {
-    const bytes = Buffer.from(this.#format(line));
-    if (this.#waitingBytes + bytes.length > MAX_WAITING_BYTES) {
-      this.#lost += 1;
-      return;
-    }
-    this.#add(bytes);
-    if (this.#retry === undefined) this.#send();
-  }
-
-  /** To be called at the end of the process, when timers no longer run. */
-  finish(): void {
-    const pause = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-    const endAt = performance.now() + FINISH_TIMEOUT_MS;
-    while (this.#flush() === "EAGAIN" && performance.now() < endAt)
-      Atomics.wait(pause, 0, 0, FINISH_RETRY_MS);
-  }
-
-  #add(bytes: Buffer): void {
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
-  }
-
-  #send(): void {
-    this.#retry = undefined;
-    if (this.#flush() !== undefined) this.#retry = setTimeout(() => this.#send(), RETRY_MS).unref();
-  }
-
-  /** Returns why lines are left; undefined when all are written. */
-  #flush(): string | undefined {
-    try {
-      for (;;) {
-        const [first] = this.#waiting;
-        if (first === undefined) {
-          if (this.#lost === 0) return undefined;
-          this.#add(Buffer.from(this.#format(lossLine(this.#lost))));
-          this.#lost = 0;
-          continue;
-        }
-        const written = writeSync(this.#fd, first);
-        this.#waitingBytes -= written;
-        if (written < first.length) this.#waiting[0] = first.subarray(written);
-        else this.#waiting.shift();
-      }
-    } catch (error) {
-      return error instanceof Error && "code" in error ? String(error.code) : "unknown";
-    }
-  }
+export function logOutput(fd: number): DestinationStream & { finish(): void } {
+  const format = isatty(fd) ? plainLine : (line: string) => line;
+  let lost = 0;
+  let blockUntil = 0;
+  const retryEAGAIN = () => performance.now() < blockUntil;
+  // With strings, a partial write in the middle of a character would repeat its first bytes.
+  const stream = new Utf8Stream({
+    fd,
+    sync: true,
+    contentMode: "buffer",
+    maxLength: MAX_WAITING_BYTES,
+    maxWrite: ATOMIC_BYTES,
+    retryEAGAIN,
+  });
+  const write = (line: string) => void stream.write(Buffer.from(format(line)));
+  const flush = () => stream.flush(() => undefined);
+  const reportLoss = () => {
+    const lines = lost;
+    lost = 0;
+    if (lines > 0) write(lossLine(lines));
+  };
+  const retry = setTimeout(flush, RETRY_MS).unref();
+  stream.on("error", () => retry.refresh());
+  stream.on("drop", () => lost++);
+  stream.on("drain", reportLoss);
+  return {
+    write,
+    /** For the end of the process, when timers no longer run. */
+    finish() {
+      blockUntil = performance.now() + FINISH_TIMEOUT_MS;
+      flush();
+      reportLoss();
+    },
+  };
 }
 
 function lossLine(lines: number): string {
@@ -146,13 +112,13 @@ function lossLine(lines: number): string {
 }
 
 const STDERR = 2;
-let processOutput: LogOutput | undefined;
+let processOutput: DestinationStream | undefined;
 
 /** All servers of a process share its standard error. */
-function standardError(): LogOutput {
+function standardError(): DestinationStream {
   if (!processOutput) {
     // In a worker it has no file descriptor, but goes to the same place.
-    const output = new LogOutput(nonBlocking(process.stderr.fd ?? STDERR));
+    const output = logOutput(nonBlocking(process.stderr.fd ?? STDERR));
     process.on("exit", () => output.finish());
     processOutput = output;
   }

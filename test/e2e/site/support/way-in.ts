@@ -1,9 +1,9 @@
 import { basename } from "node:path";
 import type { TestContext } from "node:test";
 import type { Page } from "puppeteer-core";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { startSignalingServer } from "#signaling/server.ts";
 import { openStage, type Viewer } from "#test/support/pages/stage.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 export const SEGMENTS = [0, 1, 2, 3, 4, 5].map((number) => `${number}.ts`);

@@ -7,7 +7,7 @@ import { WebSocket } from "ws";
 import { openProxies } from "#sdk/platform/node/proxy.ts";
 import { failureReason, SignalingSockets } from "#sdk/platform/node/signaling-sockets.ts";
 import { startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 import { makeCertificate } from "../../../support/certificate.ts";
 import { plant } from "../../../support/cli/run-cli.ts";
 import { startConnectProxy } from "../../../support/connect-proxy.ts";

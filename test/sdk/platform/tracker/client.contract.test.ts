@@ -3,8 +3,8 @@ import { seededRandom } from "#sdk/base/random.ts";
 import { createIdentity, webCryptoSha256 } from "#sdk/platform/crypto.ts";
 import { TrackerClient } from "#sdk/platform/tracker/client.ts";
 import { startSignalingServer } from "#signaling/index.ts";
-import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { TrackerLog, trackerContract } from "#test/contracts/tracker.ts";
+import { SILENT_LOGGER } from "#test/support/signaling/silent-logger.ts";
 
 trackerContract("TrackerSocket and the signaling server", async () => {
   const server = await startSignalingServer({ port: 0 }, { logger: SILENT_LOGGER });
