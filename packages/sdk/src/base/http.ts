@@ -32,6 +32,11 @@ export function variesByVisitor(vary: string | null): boolean {
   return (vary ?? "").split(",").some((name) => !HARMLESS_VARY.test(name.trim()));
 }
 
+/** True for a `Cache-Control` header that makes the whole response private, and not only some of its headers. */
+export function hasPrivateDirective(cacheControl: string | null | undefined): boolean {
+  return /\bprivate\b(?!=)/i.test(cacheControl ?? "");
+}
+
 /** By file extension. From the IANA registry, and from the specifications of MPEG-DASH and HLS. */
 const MEDIA_TYPES: Readonly<Record<string, string>> = {
   aac: "audio/aac",

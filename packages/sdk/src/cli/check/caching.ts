@@ -1,4 +1,4 @@
-import { variesByVisitor } from "../../base/http.ts";
+import { hasPrivateDirective, variesByVisitor } from "../../base/http.ts";
 import { minute, second } from "../../base/time.ts";
 import { lifetimeMs, mayBeEdited } from "../../platform/origin/freshness.ts";
 import { type Finding, ok, warning, worstOf } from "./checklist.ts";
@@ -35,7 +35,7 @@ export function bypassOf(
   ];
   // CORS hides Vary from the page.
   const vary = isCrossOrigin ? null : response.headers.get("vary");
-  if (variesByVisitor(vary) || /\bprivate\b(?!=)/i.test(control))
+  if (variesByVisitor(vary) || hasPrivateDirective(control))
     return "with Cache-Control: private, or a Vary such as Cookie or Accept";
   if (response.isRedirected) return "that redirect";
   const listed = { ...file, listedUrl: file.url.href, publishedAt: index.publishedAt };

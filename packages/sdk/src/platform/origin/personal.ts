@@ -1,3 +1,5 @@
+import { hasPrivateDirective } from "../../base/http.ts";
+
 /** Headers that browsers add themselves, and `Accept`. If one selects the response, that has `Vary` or fails its hashes. */
 const STANDARD_HEADER =
   /^(accept(-language|-encoding)?|range|user-agent|referer|origin|sec-.*|priority|purpose|save-data|dnt)$/;
@@ -25,7 +27,7 @@ export function isPersonal(headers: Headers): boolean {
 
 /** The header by which a response says that it is for this visitor alone (RFC 9111 §5.2.2.7, §4.1). */
 export function privateHeader(headers: Headers): string | undefined {
-  if (/\bprivate\b(?!=)/i.test(headers.get("cache-control") ?? "")) return "Cache-Control: private";
+  if (hasPrivateDirective(headers.get("cache-control"))) return "Cache-Control: private";
   const vary = headers.get("vary") ?? "";
   return /authorization|cookie|\*/i.test(vary) ? `Vary: ${vary}` : undefined;
 }

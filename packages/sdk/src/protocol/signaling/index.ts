@@ -2,11 +2,12 @@ export type { ErrorCode } from "../../base/errors.ts";
 // The server package imports nothing of the SDK but the protocol and the content, so what it needs of `base/` is
 // exported here.
 export { RivuletError } from "../../base/errors.ts";
+export { hasPrivateDirective } from "../../base/http.ts";
 export type { ContentId, DialId, PeerId } from "../../base/ids.ts";
 export { parseContentId, parseDialId, parsePeerId } from "../../base/ids.ts";
 export { meantName, nearestName } from "../../base/names.ts";
 export { type Random, seededRandom } from "../../base/random.ts";
-export { savedText } from "../../base/saved-text.ts";
+export { savedEncoding, savedText } from "../../base/saved-text.ts";
 export { minute, second } from "../../base/time.ts";
 export { type AnnounceMessage, decodePlaying, type Playing } from "./announce.ts";
 export { type ClientMessage, decodeClientMessage, encodeClientMessage } from "./client-message.ts";

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { minute, second } from "@rivulet/sdk/protocol";
+import { hasPrivateDirective, minute, second } from "@rivulet/sdk/protocol";
 
 /** By these an origin knows whether a resource has changed since. */
 export interface Validators {
@@ -44,7 +44,7 @@ export function headOf({ headers, statusCode }: IncomingMessage): ResponseHead {
   const varies = (headers.vary ?? "")
     .split(",")
     .find((name) => !HARMLESS_VARY.test(name.trim().toLowerCase()));
-  const isPrivate = /(^|,)\s*private\s*(,|$)/i.test(headers["cache-control"] ?? "");
+  const isPrivate = hasPrivateDirective(headers["cache-control"]);
   return {
     ...(timeMs >= 0 && { date: { timeMs, ageMs: (Number(headers.age) || 0) * second } }),
     coding: (headers["content-encoding"] || "identity").toLowerCase().replace(/^x-gzip$/, "gzip"),

@@ -1,3 +1,4 @@
+import { savedEncoding } from "@rivulet/sdk/protocol";
 import type { ManifestOptions } from "../../../config/options.ts";
 import type { Failure } from "../common/failure.ts";
 import type { Problems } from "../common/problems.ts";
@@ -54,14 +55,7 @@ export async function fetchPlaylist(
   const found = await fetch({ url, maxBytes: options.manifestMaxPlaylistBytes });
   if (found.type === "failed") return found;
   const { bytes, ...rest } = found;
-  return { ...rest, url, text: decode(bytes) };
-}
-
-/** UTF-8, or UTF-16 by a byte order mark or the zero byte of the first character (XML 1.0, appendix F). */
-function decode(bytes: Buffer): string {
-  const [first, next] = bytes;
-  if (first === 0xff || next === 0) return new TextDecoder("utf-16le").decode(bytes);
-  return new TextDecoder(first === 0xfe || first === 0 ? "utf-16be" : "utf-8").decode(bytes);
+  return { ...rest, url, text: new TextDecoder(savedEncoding(bytes)).decode(bytes) };
 }
 
 /** Whether a URI surely stays on the origin of its base, which is much faster to tell than its URL. */
