@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { formatManifest, merkleRoot, pieceBytesFor, type Resource } from "@rivulet/sdk/content";
-import { sha256, syncSha256 } from "../../../packages/sdk/src/platform/node/peer-platform.ts";
+import { sha256, syncSha256 } from "../../../packages/sdk/src/platform/node/sha256.ts";
 import { FILE_BYTES, type RunPlan } from "../../src/device/messages.ts";
 
 export interface RunFiles {

@@ -29,7 +29,7 @@ export class ListMap<Key, Item> extends Map<Key, readonly Item[]> {
   }
 }
 
-/** The value of a key in a map or cache, which is created if it is missing. */
+/** `getOrInsertComputed` for an LRU cache. */
 export function ensure<Key, Value>(
   map: { get(key: Key): Value | undefined; set(key: Key, value: NoInfer<Value>): unknown },
   key: Key,

@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { MIB } from "#sdk/base/bytes.ts";
 import { checkGateways, type GatewayParts, Gateways } from "#sdk/ipfs/gateways.ts";
-import { sha256 } from "#sdk/platform/node/peer-platform.ts";
+import { sha256 } from "#sdk/platform/node/sha256.ts";
 import { Dag } from "#test/support/ipfs-dag.ts";
 
 const BLOCK = Uint8Array.of(1, 2, 3);

@@ -17,7 +17,7 @@ import { checkAddress } from "#sdk/ipfs/address.ts";
 import { Blocks } from "#sdk/ipfs/blocks.ts";
 import { Gateways } from "#sdk/ipfs/gateways.ts";
 import { manifestOf } from "#sdk/ipfs/listing.ts";
-import { sha256 } from "#sdk/platform/node/peer-platform.ts";
+import { sha256 } from "#sdk/platform/node/sha256.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { fullTest } from "#test/support/full.ts";
 import { CHUNK_BYTES, type Imported, importToIpfs, V0 } from "#test/support/ipfs.ts";

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { ContentId, PeerId } from "#sdk/base/ids.ts";
 import { seededRandom } from "#sdk/base/random.ts";
 import type { Connection, ConnectionEvents, Tracker, TrackerEvents, Transport } from "#sdk/engine/ports.ts";
-import { sha256 } from "#sdk/platform/node/peer-platform.ts";
+import { sha256 } from "#sdk/platform/node/sha256.ts";
 import type { PeerPlatform } from "#sdk/platform/peer-platform.ts";
 
 type Introduction = Parameters<Tracker["introduce"]>[0];

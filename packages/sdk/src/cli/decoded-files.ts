@@ -9,6 +9,7 @@ import { decodedUrl } from "../content/decoded-files.ts";
 import { pieceBytesFor, type Resource } from "../content/manifest.ts";
 import { merkleRoot } from "../content/merkle.ts";
 import { ListedFile } from "../platform/node/listed-file.ts";
+import { sha256 } from "../platform/node/sha256.ts";
 
 /** Not archives, which are downloaded as they are. */
 const STORED_COMPRESSED = /(?<!\.tar)\.(br|gz|unityweb)$/i;
@@ -65,7 +66,7 @@ export async function hashDecoded({ path, name, location }: ListedFile): Promise
   const pieceBytes = pieceBytesFor(sizeBytes);
   if (sizeBytes === 0 || hashes.length !== Math.ceil(sizeBytes / pieceBytes)) return undefined;
   const all = Buffer.concat(hashes);
-  const root = await merkleRoot(all, async (bytes) => createHash("sha256").update(bytes).digest());
+  const root = await merkleRoot(all, sha256);
   const mediaType = mediaTypeOf(name.replace(STORED_COMPRESSED, ""));
   return { path, sizeBytes, pieceBytes, mediaType, root, hashes: all };
 }

@@ -9,14 +9,11 @@ import { beforeSignal } from "./signals.ts";
 
 type Compress = (bytes: Buffer) => Promise<Buffer>;
 
-/** Node.js has it from version 22.15. */
-const { zstdCompress } = zlib as { zstdCompress?: typeof zlib.gzip };
-
 /** Servers send these copies in place of a file (nginx's `gzip_static`), so they change with it. */
-const PRECOMPRESSED: Readonly<Record<string, Compress | undefined>> = {
+const PRECOMPRESSED: Readonly<Record<string, Compress>> = {
   ".gz": (bytes) => promisify(zlib.gzip)(bytes, { level: 9 }),
   ".br": promisify(zlib.brotliCompress),
-  ".zst": zstdCompress && promisify(zstdCompress),
+  ".zst": promisify(zlib.zstdCompress),
 };
 
 export function precompressedNames(name: string): string[] {
@@ -74,11 +71,9 @@ export class FileChanges {
         readIfFile(this.#originalOf(copy, bytes)),
       ]);
       const kept = old && this.#originalOf(copy, old);
-      if (oldCopy && kept && !(await compress?.(old))?.equals(oldCopy)) await this.#draft(kept, oldCopy);
-      const newCopy = original ?? (oldCopy && (await compress?.(bytes)));
+      if (oldCopy && kept && !(await compress(old)).equals(oldCopy)) await this.#draft(kept, oldCopy);
+      const newCopy = original ?? (oldCopy && (await compress(bytes)));
       if (newCopy) await this.#draft(copy, newCopy);
-      // Without it, a server sends the file itself.
-      else if (oldCopy) this.#outdated.push(copy);
     }
     await this.#draft(location, bytes);
     return true;

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { RivuletError } from "../base/errors.ts";
 import { mediaTypeOf } from "../base/http.ts";
@@ -6,6 +5,7 @@ import { HASH_BYTES } from "../content/limits.ts";
 import { pieceBytesFor, type Resource } from "../content/manifest.ts";
 import { merkleRoot } from "../content/merkle.ts";
 import { fingerprint, type ListedFile, unreadable } from "../platform/node/listed-file.ts";
+import { sha256, syncSha256 } from "../platform/node/sha256.ts";
 import { readAhead, readFully } from "../share/terminal/file-reads.ts";
 
 interface HashOptions {
@@ -34,12 +34,12 @@ export async function hashResource({ file, signal, onBytes }: HashOptions): Prom
     const hashes = new Uint8Array(pieceCount * HASH_BYTES);
     for await (const { piece, bytes } of pieces) {
       signal.throwIfAborted();
-      hashes.set(createHash("sha256").update(bytes).digest(), piece * HASH_BYTES);
+      hashes.set(syncSha256(bytes), piece * HASH_BYTES);
       onBytes(bytes.byteLength);
     }
     // A hash of old and new bytes together would make every visitor refuse the file.
     if (fingerprint(await stat(location, { bigint: true })) !== file.fingerprint) throw changed(file);
-    const root = await merkleRoot(hashes, async (bytes) => createHash("sha256").update(bytes).digest());
+    const root = await merkleRoot(hashes, sha256);
     return { path, sizeBytes, pieceBytes, mediaType: mediaTypeOf(name), root, hashes };
   } catch (cause) {
     throw unreadable(`"${name}"`, cause);

@@ -4,7 +4,7 @@ import { checkAddress } from "../ipfs/address.ts";
 import { Blocks } from "../ipfs/blocks.ts";
 import { checkGateways, Gateways } from "../ipfs/gateways.ts";
 import { manifestOf } from "../ipfs/listing.ts";
-import { sha256 } from "../platform/node/peer-platform.ts";
+import { sha256 } from "../platform/node/sha256.ts";
 import type { Terminal } from "./command.ts";
 import { outputLocation, writeAtomically } from "./output-file.ts";
 

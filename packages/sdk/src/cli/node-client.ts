@@ -94,7 +94,7 @@ function parseRate(text: string | undefined): number {
  * @throws RivuletError `bad-option`.
  */
 export function parseSignal(text: string, from: string): string {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
+  const url = URL.parse(text);
   if (url && /^wss?:$/.test(url.protocol)) return url.href;
   throw badOption(`${from} must be a ws: or wss: URL, not "${text}".`);
 }

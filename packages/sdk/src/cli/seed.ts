@@ -9,7 +9,7 @@ import { loadManifest } from "../client/manifest/manifest-loader.ts";
 import { Geometry } from "../content/geometry.ts";
 import { normalizePath } from "../content/url-path.ts";
 import { resolveFolder } from "../platform/node/list-files.ts";
-import { sha256 } from "../platform/node/peer-platform.ts";
+import { sha256 } from "../platform/node/sha256.ts";
 import { badOption } from "../platform/option-rules.ts";
 import { parseUrl, webHost } from "../platform/urls.ts";
 import { filesOf } from "../serverless/files.ts";

@@ -6,7 +6,7 @@ import { emptyBitfield } from "../content/bitfield.ts";
 import { isDecoded, storedUrl } from "../content/decoded-files.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { matchesPiece } from "../content/piece-hash.ts";
-import { sha256 } from "../platform/node/peer-platform.ts";
+import { sha256 } from "../platform/node/sha256.ts";
 import { readFully } from "../share/terminal/file-reads.ts";
 import { OpenFiles } from "../share/transfer/open-files.ts";
 import type { Terminal } from "./command.ts";

@@ -1,4 +1,4 @@
-import { CountMap, ensure } from "../maps.ts";
+import { CountMap } from "../maps.ts";
 import { addressKey } from "./client-address.ts";
 import { type LimitScale, UNSCALED } from "./rate-limits.ts";
 
@@ -70,8 +70,8 @@ export class SocketGuard {
   idle(socket: GuardedSocket): void {
     if (socket.destroyed) return;
     if (!this.#addressOf.has(socket)) socket.on("close", () => this.busy(socket));
-    const address = ensure(this.#addressOf, socket, () => addressKey(socket.remoteAddress ?? ""));
-    ensure(this.#idle, address, () => new Set()).add(socket);
+    const address = this.#addressOf.getOrInsertComputed(socket, () => addressKey(socket.remoteAddress ?? ""));
+    this.#idle.getOrInsertComputed(address, () => new Set()).add(socket);
   }
 
   /** It has brought a request. */

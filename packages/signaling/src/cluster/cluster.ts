@@ -1,4 +1,3 @@
-import { ensure } from "../maps.ts";
 import type { ClusterStats } from "../monitoring/counts.ts";
 import type { Outgoing } from "../outgoing.ts";
 import { type ClusterPort, type Entry, type ProcessId, SWARM_PREFIX } from "../ports.ts";
@@ -148,7 +147,10 @@ export class Cluster implements ClusterPort {
     const received = decodeClusterMessage(text, this.#channels.scopeOf(channel));
     if (!received || received.sender === this.#id) return [];
     if (!this.#processes.has(received.sender) && this.#processes.size >= MAX_PROCESSES) return [];
-    const process = ensure(this.#processes, received.sender, () => new RemoteProcess(received.sender));
+    const process = this.#processes.getOrInsertComputed(
+      received.sender,
+      () => new RemoteProcess(received.sender),
+    );
     process.silentBeats = 0;
     this.#received += 1;
     const outgoing = this.#handle(process, received.message, { swarm: this.#channels.swarmOf(channel), now });
@@ -310,7 +312,7 @@ export class Cluster implements ClusterPort {
       const remote = swarms.get(swarm);
       if (!remote?.peers.has(peer)) continue;
       remote.awaited.add(peer);
-      ensure(this.#repeats, id, () => []).push([swarm, peer]);
+      this.#repeats.getOrInsertComputed(id, () => []).push([swarm, peer]);
     }
   }
 

@@ -1,4 +1,3 @@
-import { ensure } from "../maps.ts";
 import type { ProcessId } from "../ports.ts";
 import type { News, Put, Snapshot } from "./messages.ts";
 
@@ -21,7 +20,7 @@ export class RemoteProcess {
   }
 
   swarm(name: string): RemoteSwarm {
-    return ensure(this.swarms, name, () => new RemoteSwarm());
+    return this.swarms.getOrInsertComputed(name, () => new RemoteSwarm());
   }
 
   markOutdated(swarm: string): void {

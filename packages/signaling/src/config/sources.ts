@@ -1,6 +1,5 @@
 import { parseArgs } from "node:util";
 import { savedText } from "@rivulet/sdk/protocol";
-import { ensure } from "../maps.ts";
 import type { Setting } from "./assemble.ts";
 import { withoutLogin } from "./option-kinds.ts";
 import {
@@ -65,7 +64,7 @@ export function readFlags(args: readonly string[]): Flags {
     previous = target;
     const text = isSwitch(target) ? switchText(flag, token.value, isNegated) : value;
     if (!text) throw badOption(`${flag} needs a value: ${flag} ${placeholderOf(target)}.`);
-    ensure(given, AS_FLAG.spell(target), () => ({ target, texts: [] })).texts.push(text);
+    given.getOrInsertComputed(AS_FLAG.spell(target), () => ({ target, texts: [] })).texts.push(text);
   }
   const settings = [...given].map(
     ([label, { target, texts }]): WrittenSetting => ({

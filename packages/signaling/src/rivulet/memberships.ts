@@ -1,5 +1,5 @@
 import type { ContentId, PeerId } from "@rivulet/sdk/protocol";
-import { CountMap, ensure } from "../maps.ts";
+import { CountMap } from "../maps.ts";
 import type { Refusal } from "../outgoing.ts";
 import { limitRefusal, type SwarmLimits } from "../swarm-table.ts";
 
@@ -40,7 +40,7 @@ export class Memberships {
   }
 
   add(content: ContentId, { peer, address }: Joiner): void {
-    const swarm = ensure(this.#swarms, content, () => ({ openedBy: address, members: 0 }));
+    const swarm = this.#swarms.getOrInsertComputed(content, () => ({ openedBy: address, members: 0 }));
     if (swarm.members++ === 0) this.#byAddress.add(address);
     this.#byPeer.add(peer);
     this.#members += 1;

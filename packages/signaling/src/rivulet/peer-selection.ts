@@ -10,7 +10,7 @@ export type PeerChoice = (
 
 /** Every candidate is equally likely. The work grows with `want`, not with the swarm. */
 export function randomPeers(random: Random): PeerChoice {
-  return (swarm, { member, want }) => firstOf(candidates(swarm, member, random), want);
+  return (swarm, { member, want }) => [...candidates(swarm, member, random).take(want)];
 }
 
 /** What each reason to prefer a candidate weighs. */
@@ -35,11 +35,10 @@ export function rankedPeers({
   readonly hasRelay?: boolean;
 }): PeerChoice {
   return (swarm, { member, want: wanted, now }) => {
-    const want = Math.min(wanted, mostOf(swarm.drawableSize - 1));
+    const want = Math.min(wanted, mostOf(Math.max(0, swarm.drawableSize - 1)));
     const isReachable = (other: Member) => hasRelay || routeOf(other, member) !== "none";
-    const byChance = firstOf(candidates(swarm, member, random), Math.ceil(want * randomShare)).filter(
-      isReachable,
-    );
+    const drawn = candidates(swarm, member, random).take(Math.ceil(want * randomShare));
+    const byChance = [...drawn.filter(isReachable)];
     const taken = new Set(byChance);
     const size = Math.max(LEAST_SAMPLE, SAMPLE_FACTOR * want);
     const ranked = sampled(swarm, { asker: member, size, random })
@@ -63,9 +62,9 @@ function sampled(
   swarm: Swarm,
   { asker, size, random }: { readonly asker: Member; readonly size: number; readonly random: Random },
 ): Member[] {
-  const neighbours = swarm.drawableSize > size ? firstOf(swarm.drawnFrom(asker.group, random), size) : [];
+  const neighbours = swarm.drawableSize > size ? [...swarm.drawnFrom(asker.group, random).take(size)] : [];
   const near = neighbours.filter((other) => isCandidate(swarm, other, asker)).slice(0, size / 2);
-  const far = firstOf(candidates(swarm, asker, random), size - near.length);
+  const far = candidates(swarm, asker, random).take(size - near.length);
   return [...new Set([...near, ...far])];
 }
 
@@ -139,15 +138,4 @@ function* candidates(swarm: Swarm, asker: Member, random: Random): Generator<Mem
 export function isCandidate(swarm: Swarm, other: Member, asker: Member): boolean {
   if (other.peer === asker.peer || other.free === 0 || (asker.complete && other.complete)) return false;
   return swarm.mayMeet(asker, other);
-}
-
-function firstOf<Item>(items: Iterable<Item>, count: number): Item[] {
-  const first: Item[] = [];
-  if (count > 0) {
-    for (const item of items) {
-      first.push(item);
-      if (first.length >= count) break;
-    }
-  }
-  return first;
 }

@@ -1,5 +1,5 @@
 import type { NatKind, PeerId, Playing, Random, Title } from "@rivulet/sdk/protocol";
-import { CountMap, ensure } from "../maps.ts";
+import { CountMap } from "../maps.ts";
 import type { ProcessId } from "../ports.ts";
 import { RandomSet, randomOrder } from "../random-set.ts";
 import { AddressCensus, type Placement } from "./address-groups.ts";
@@ -200,12 +200,14 @@ export class Swarm {
     if (member.gate?.isBarred) return;
     if (!this.#part && member.siteGroup !== undefined) {
       this.#siteGroups ??= new Map();
-      ensure(this.#siteGroups, member.siteGroup, () => new Swarm(this.openedBy, this)).put(member);
+      this.#siteGroups
+        .getOrInsertComputed(member.siteGroup, () => new Swarm(this.openedBy, this))
+        .put(member);
       return;
     }
     if (member.isSeeder) this.#part?.seeders.add(member);
     this.#setOf(member).add(member);
-    ensure(this.#groups, member.group, () => new RandomSet("positionInGroup")).add(member);
+    this.#groups.getOrInsertComputed(member.group, () => new RandomSet("positionInGroup")).add(member);
   }
 
   /** The member was sent an offer, which takes one of its free connections. */

@@ -16,7 +16,7 @@ test("the thread reports the same as stat, and leaves every other file to the ca
   const batches = new StatBatches(
     ({ location }, stats) => void found.push(new ListedFile("", location, stats)),
   );
-  t.after(() => batches.close());
+  t.after(() => batches[Symbol.dispose]());
   for (const file of files) batches.add(file);
   assert.deepEqual([(await batches.finish()).length, found.length], [518, 512]);
   for (const file of found) {

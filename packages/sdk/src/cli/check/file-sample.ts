@@ -3,7 +3,7 @@ import { equalBytes, KIB, MIB } from "../../base/bytes.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { FileHashes } from "../../content/manifest.ts";
-import { syncSha256 } from "../../platform/node/peer-platform.ts";
+import { syncSha256 } from "../../platform/node/sha256.ts";
 import { contentEncoding, parseContentRange } from "../../platform/origin/responses.ts";
 import { type HttpResponse, isHtml } from "./http-client.ts";
 import { urlsOfPage } from "./manifest.ts";
@@ -57,7 +57,7 @@ export function chooseFiles(setup: Setup, manifest: SiteManifest): ListedFile[] 
     (_, at) => files[Math.floor((at * files.length) / MAX_FILES)],
   );
   const chosen = new Set([
-    ...[...files].sort((a, b) => b.sizeBytes - a.sizeBytes).slice(0, 3),
+    ...files.toSorted((a, b) => b.sizeBytes - a.sizeBytes).slice(0, 3),
     ...named.slice(0, 4),
     // Every other one first, so that those which fit still span the manifest.
     ...[0, 1].flatMap((rest) => spread.filter((_, at) => at % 2 === rest)),

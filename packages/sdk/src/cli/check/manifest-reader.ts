@@ -9,7 +9,7 @@ import type { FileHashes } from "../../content/manifest.ts";
 import { type ManifestPart, partPath } from "../../content/manifest-parts.ts";
 import { routeFinder } from "../../content/routes.ts";
 import { choosePaths, DESKTOP } from "../../content/srcset.ts";
-import { sha256 } from "../../platform/node/peer-platform.ts";
+import { sha256 } from "../../platform/node/sha256.ts";
 import { bounded } from "./bounded.ts";
 import { fail, optional, Stop, skipped, stop, warning } from "./checklist.ts";
 import { type HttpResponse, missingAs, serverError } from "./http-client.ts";

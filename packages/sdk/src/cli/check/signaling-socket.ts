@@ -4,8 +4,8 @@ import { WebSocket } from "ws";
 import { attempt } from "../../base/attempt.ts";
 import { KIB } from "../../base/bytes.ts";
 import { createIdentity } from "../../platform/crypto.ts";
-import { sha256 } from "../../platform/node/peer-platform.ts";
 import { readBounded } from "../../platform/node/proxy.ts";
+import { sha256 } from "../../platform/node/sha256.ts";
 import { socketUrl } from "../../platform/tracker/connection.ts";
 import {
   type ClientMessage,

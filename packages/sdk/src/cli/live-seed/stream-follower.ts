@@ -6,7 +6,7 @@ import { ServiceOffer } from "../../client/segments/service-offer.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import { badOption } from "../../platform/option-rules.ts";
-import { deferred, within } from "../../platform/timers.ts";
+import { within } from "../../platform/timers.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
 import { type Output, problemEvent } from "../output.ts";
 import { ManifestPoll } from "./manifest-poll.ts";
@@ -33,7 +33,7 @@ export class StreamFollower {
   readonly #poll = new ManifestPoll();
   /** By error code. */
   readonly #reportedAt = new Map<string, number>();
-  #pause = deferred();
+  #pause = Promise.withResolvers<void>();
   #isIdle = true;
   #isClosed = false;
   /** Undefined until a manifest has loaded. */
@@ -48,7 +48,7 @@ export class StreamFollower {
   async follow(session: SwarmSession): Promise<void> {
     const { platform, fetch } = this.#parts;
     while (!this.#isClosed) {
-      this.#pause = deferred();
+      this.#pause = Promise.withResolvers<void>();
       const url = await findManifestUrl(this.#parts, this.offer, session);
       if (url) await this.#load(session, { url, hasher: platform.hasher, fetch });
       this.#isIdle = session.peers().length === 0;

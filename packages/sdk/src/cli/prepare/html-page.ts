@@ -29,7 +29,7 @@ export class HtmlPage {
     const pending: Node[] = [document];
     for (let node = pending.pop(); node; node = pending.pop()) {
       if ("tagName" in node && node.namespaceURI === HTML) elements.push(node);
-      if ("childNodes" in node) for (const child of [...node.childNodes].reverse()) pending.push(child);
+      if ("childNodes" in node) for (const child of node.childNodes.toReversed()) pending.push(child);
     }
     this.elements = elements;
   }

@@ -164,7 +164,7 @@ export class LargeFiles {
 }
 
 function add<Value>(sets: Map<string, Set<Value>>, name: string, values: Iterable<Value>): void {
-  for (const value of values) sets.set(name, (sets.get(name) ?? new Set<Value>()).add(value));
+  for (const value of values) sets.getOrInsertComputed(name, () => new Set()).add(value);
 }
 
 function namesOf(element: Element): string[] {

@@ -20,11 +20,8 @@ export class Precaches {
     for (const algorithm of ALGORITHMS) {
       const old = createHash(algorithm).update(before).digest();
       const now = createHash(algorithm).update(after).digest();
-      for (const encoding of ["hex", "base64"] as const) {
-        const digests = this.#digests.get(old.toString(encoding)) ?? [];
-        digests.push(now.toString(encoding));
-        this.#digests.set(old.toString(encoding), digests);
-      }
+      for (const encoding of ["hex", "base64"] as const)
+        this.#digests.getOrInsert(old.toString(encoding), []).push(now.toString(encoding));
     }
   }
 

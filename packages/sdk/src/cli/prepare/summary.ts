@@ -144,8 +144,7 @@ function foreignNotes({ pages }: PreparedSite): string[] {
   for (const { name, hosts, foreignFiles = [] } of pages)
     for (const file of [...foreignFiles, ...(hosts?.foreign.filter((one) => ofElements.has(one)) ?? [])]) {
       const key = file.folder ?? file.url;
-      const group = groups.get(key) ?? { first: file, paths: new Set(), pages: new Set() };
-      groups.set(key, group);
+      const group = groups.getOrInsert(key, { first: file, paths: new Set(), pages: new Set() });
       group.paths.add(decoded(file.path));
       group.pages.add(name);
     }

@@ -1,6 +1,5 @@
 import { basename, dirname, extname } from "node:path/posix";
 import { formatBytes } from "../../base/bytes.ts";
-import { append } from "../../base/lists.ts";
 import { counted, someOf } from "../../base/names.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { isCompressedCopy } from "../decoded-files.ts";
@@ -17,8 +16,7 @@ export function unnamedLines(files: readonly ListedFile[]): string[] {
   if (files.length === 0) return [];
   const paths = new Set(files.map(({ path }) => path));
   const originals = files.filter(({ path }) => !isCompressedCopy(path, paths));
-  const kinds = new Map<string, ListedFile[]>();
-  for (const file of originals) append(kinds, `${dirname(file.name)}/*${extname(file.name)}`, file);
+  const kinds = Map.groupBy(originals, ({ name }) => `${dirname(name)}/*${extname(name)}`);
   const rows = [...kinds].flatMap(([glob, all]) => {
     const large = all.filter(({ sizeBytes }) => sizeBytes >= MIN_LARGE_BYTES);
     // Such as the tiles of a map.

@@ -1,10 +1,11 @@
-import { createHash, generateKeyPairSync, sign } from "node:crypto";
+import { generateKeyPairSync, sign } from "node:crypto";
 import { mkdir, readdir, rename, rm, rmdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { second } from "../../base/time.ts";
 import { KEPT_ENTRIES } from "../../content/chain-entry.ts";
 import { ChainWriter } from "../../content/chain-writer.ts";
 import type { Manifest } from "../../content/manifest.ts";
+import { syncSha256 } from "../../platform/node/sha256.ts";
 import { writeAtomically } from "../output-file.ts";
 
 /** Tails and their drafts, also those of earlier runs. Nothing else is ever removed. */
@@ -92,10 +93,10 @@ export function isChainFile(location: string): boolean {
 export function nodeChainWriter(folder: string): ChainWriter {
   return new ChainWriter({
     folder,
-    sha256: (bytes) => createHash("sha256").update(bytes).digest(),
+    sha256: syncSha256,
     newSigner() {
       const { publicKey, privateKey } = generateKeyPairSync("ed25519");
-      const key = publicKey.export({ format: "der", type: "spki" }).subarray(-32).toString("base64url");
+      const key = publicKey.export({ format: "raw-public" }).toString("base64url");
       return { key, sign: (bytes) => sign(null, bytes, privateKey) };
     },
   });

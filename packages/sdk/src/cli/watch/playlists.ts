@@ -131,7 +131,7 @@ export class Playlists {
     const playlistUrl = this.#base + playlistPath;
     // Packagers on Windows may write backslashes, which browsers accept.
     const uri = written.replaceAll("\\", "/");
-    const { href } = URL.canParse(uri, playlistUrl) ? new URL(uri, playlistUrl) : new URL(playlistUrl);
+    const { href } = URL.parse(uri, playlistUrl) ?? new URL(playlistUrl);
     const url = href.replace(/[?#].*$/, "");
     const path = url.startsWith(this.#base) ? normalizePath(url.slice(this.#base.length)) : "";
     const isAbsolute = /^(\/|[a-z][a-z0-9+.-]*:)/i.test(uri);
@@ -200,7 +200,7 @@ function nameMatcher(text: string, expression: RegExp): (name: string) => boolea
     const name = normalizePath(/[^/]*$/.exec(template.replace(/[?#].*$/s, ""))?.[0] ?? "");
     // $RepresentationID$ and the like stand for any text, and $$ for a dollar sign (ISO/IEC 23009-1 §5.3.9.4.4).
     const parts = name.split(/(\$[^$]*\$)/).map((part, index) => {
-      if (index % 2 === 0) return part.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+      if (index % 2 === 0) return RegExp.escape(part);
       return part === "$$" ? "\\$" : "[^/]*";
     });
     if (name !== "") patterns.push(new RegExp(`^${parts.join("")}$`));

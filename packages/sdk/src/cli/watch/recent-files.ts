@@ -58,7 +58,7 @@ export class RecentFiles {
   archive({ files, consulted }: Listing, isNeeded: (file: ListedFile) => boolean): void {
     if (!this.isLarge && files.length <= 2 * this.#count) return;
     this.#recent = new Set(consulted.map(({ name }) => name));
-    const newestFirst = [...files].sort((a, b) => b.modifiedMs - a.modifiedMs);
+    const newestFirst = files.toSorted((a, b) => b.modifiedMs - a.modifiedMs);
     for (const [rank, file] of newestFirst.entries()) {
       const isRecent = rank < this.#count || isPlaylist(file.name) || isNeeded(file);
       (isRecent ? this.#recent : this.#archived).add(file.name);

@@ -8,7 +8,7 @@ import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
 import { LiveListing } from "../../content/live-listing.ts";
 import { type Manifest, parseManifest } from "../../content/manifest.ts";
 import { isVanished, resolveFolder } from "../../platform/node/list-files.ts";
-import { deferred, sleep, within } from "../../platform/timers.ts";
+import { sleep, within } from "../../platform/timers.ts";
 import type { Terminal } from "../command.ts";
 import type { PublishedFolder } from "../manifest-builder.ts";
 import { outputLocation } from "../output-file.ts";
@@ -87,13 +87,13 @@ export async function watchFolder(
   options: { readonly signal: AbortSignal; readonly intervalMs?: number; readonly watch?: WatchFunction },
 ): Promise<void> {
   const { signal, intervalMs = INTERVAL_MS } = options;
-  let woken = deferred();
+  let woken = Promise.withResolvers<void>();
   const wake = () => woken.resolve();
   const events = new PlaylistEvents(wake, options.watch, (location) => folder.notice(location));
   signal.addEventListener("abort", wake);
   try {
     while (!signal.aborted) {
-      woken = deferred();
+      woken = Promise.withResolvers<void>();
       const startedMs = performance.now();
       await folder.update(startedMs, signal);
       events.follow(folder.watchedFolders);

@@ -118,7 +118,7 @@ export async function listFiles(options: {
     if (stats) add(selected, location, stats);
   };
   let visited = 0;
-  const batches = new StatBatches<Selected>((selected, stats) => addFile(selected, selected.location, stats));
+  using batches = new StatBatches<Selected>((selected, stats) => addFile(selected, selected.location, stats));
   const visitFolder = async (folder: Folder): Promise<void> => {
     const reading = tree ? namedEntries(folder, tree) : entriesOf(folder, pace);
     const waiting: Selected[] = [];
@@ -137,13 +137,9 @@ export async function listFiles(options: {
     }
     await forEachConcurrently(waiting, ENTRIES_AT_ONCE, visit);
   };
-  try {
-    for (let folder = folders.pop(); folder; folder = folders.pop()) {
-      await visitFolder(folder);
-      if (folders.length === 0) await forEachConcurrently(await batches.finish(), ENTRIES_AT_ONCE, visit);
-    }
-  } finally {
-    batches.close();
+  for (let folder = folders.pop(); folder; folder = folders.pop()) {
+    await visitFolder(folder);
+    if (folders.length === 0) await forEachConcurrently(await batches.finish(), ENTRIES_AT_ONCE, visit);
   }
   // By code unit, because the manifest must not depend on the locale of the machine.
   files.sort((a, b) => (a.path < b.path ? -1 : 1));
@@ -174,7 +170,7 @@ function treeOf(names: Iterable<string>): ReadonlyMap<string, ReadonlySet<string
     if (segments.some((segment) => /^\.{0,2}$/.test(segment) || segment.includes(sep))) continue;
     for (const [depth, segment] of segments.entries()) {
       const folder = segments.slice(0, depth).join("/");
-      tree.set(folder, (tree.get(folder) ?? new Set<string>()).add(segment));
+      tree.getOrInsertComputed(folder, () => new Set()).add(segment);
     }
   }
   return tree;

@@ -20,7 +20,7 @@ export function watchNetworks(
   let before = networksOf(interfaces());
   const timer = setInterval(() => {
     const now = networksOf(interfaces());
-    const left = new Set([...before].filter((network) => !now.has(network)));
+    const left = before.difference(now);
     const hasChanged = left.size > 0 || now.size !== before.size;
     before = now;
     if (hasChanged) onChange((address) => left.has(networkOf(address)));

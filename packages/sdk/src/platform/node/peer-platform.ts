@@ -1,4 +1,4 @@
-import { createHash, randomBytes, randomInt } from "node:crypto";
+import { randomBytes, randomInt } from "node:crypto";
 import { seededRandom } from "../../base/random.ts";
 import type { Transport } from "../../engine/ports.ts";
 import type { PeerPlatform } from "../peer-platform.ts";
@@ -7,6 +7,7 @@ import { assignedIceServers } from "../tracker/ice-servers.ts";
 import { withoutNatTraversal } from "./local-transport.ts";
 import { watchNetworks } from "./networks.ts";
 import { openProxies } from "./proxy.ts";
+import { sha256 } from "./sha256.ts";
 import { SignalingSockets } from "./signaling-sockets.ts";
 import { turnServersOf } from "./turn.ts";
 import type { NodeWebRtc } from "./webrtc.ts";
@@ -88,12 +89,4 @@ export async function openNodePlatform(): Promise<NodePlatform> {
       return webRtc.close();
     },
   };
-}
-
-export async function sha256(bytes: Uint8Array): Promise<Uint8Array> {
-  return syncSha256(bytes);
-}
-
-export function syncSha256(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(createHash("sha256").update(bytes).digest());
 }

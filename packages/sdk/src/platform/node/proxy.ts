@@ -57,7 +57,7 @@ export function proxyFor(url: URL, env: NodeJS.ProcessEnv = process.env): URL | 
   const text = firstOf(VARIABLES[isSecure(url) ? "https:" : "http:"], env) ?? firstOf(VARIABLES.any, env);
   if (text === undefined || isExcepted(url, firstOf(["no_proxy", "NO_PROXY"], env) ?? "")) return undefined;
   const whole = text.includes("://") ? text : `http://${text}`;
-  const proxy = URL.canParse(whole) ? new URL(whole) : undefined;
+  const proxy = URL.parse(whole);
   if (proxy && /^(https?|socks(4a?|5h?)?):$/.test(proxy.protocol)) return proxy;
   throw badOption(
     "Invalid proxy URL in HTTPS_PROXY, HTTP_PROXY or ALL_PROXY. Use a URL such as http://proxy.example:3128 or socks5h://127.0.0.1:1080.",

@@ -30,13 +30,10 @@ export function isPrivateName(name: string): boolean {
 
 /** Shortens a list of names for a report: three or more of a kind become `12 *.js.map`. Small kinds come first. */
 export function summarizeNames(names: readonly string[]): readonly string[] {
-  const kinds = new Map<string, string[]>();
-  for (const name of names) {
-    const kind = /[^./](\.[^./]+(?:\.map)?)$/i.exec(name)?.[1]?.toLowerCase() ?? name;
-    const all = kinds.get(kind);
-    if (all) all.push(name);
-    else kinds.set(kind, [name]);
-  }
+  const kinds = Map.groupBy(
+    names,
+    (name) => /[^./](\.[^./]+(?:\.map)?)$/i.exec(name)?.[1]?.toLowerCase() ?? name,
+  );
   return [...kinds]
     .sort(([, one], [, other]) => one.length - other.length)
     .flatMap(([kind, all]) => (all.length < 3 ? all : [`${all.length} *${kind}`]));

@@ -45,7 +45,7 @@ export class StatBatches<File extends { readonly location: string }> {
     return [...(await Promise.all(this.#failed.splice(0))).flat(), ...this.#batch.splice(0)];
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     void this.#worker?.terminate();
   }
 

@@ -145,11 +145,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 
 /** The binding neither says why it cannot bind a port, nor finds a free one. */
 async function tryPort({ port, host }: ListenerOptions): Promise<number> {
-  const socket = createSocket(host && isIPv6(host) ? "udp6" : "udp4");
-  try {
-    await once(socket.bind(port, host), "listening");
-    return socket.address().port;
-  } finally {
-    await once(socket.close(), "close");
-  }
+  await using socket = createSocket(host && isIPv6(host) ? "udp6" : "udp4");
+  await once(socket.bind(port, host), "listening");
+  return socket.address().port;
 }

@@ -1,8 +1,8 @@
-import { createHash } from "node:crypto";
 import { type FileHandle, mkdir, realpath } from "node:fs/promises";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
+import { syncSha256 } from "../../platform/node/sha256.ts";
 import type { FileSpan, FileStream } from "../format/file-stream.ts";
 import type { Remainder } from "../format/remainder.ts";
 import { OpenFiles } from "../transfer/open-files.ts";
@@ -77,7 +77,7 @@ export class FileSink implements ShareSink {
 
   async store(piece: number, parts: readonly Uint8Array[], hash: Uint8Array): Promise<boolean> {
     const bytes = concatBytes(parts);
-    if (!equalBytes(createHash("sha256").update(bytes).digest(), hash)) return false;
+    if (!equalBytes(syncSha256(bytes), hash)) return false;
     await this.storeRemainder(piece, { bytes, omitted: new Set() });
     return true;
   }

@@ -1,9 +1,9 @@
-import { createHash } from "node:crypto";
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { MIB } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { fingerprint } from "../../platform/node/listed-file.ts";
+import { syncSha256 } from "../../platform/node/sha256.ts";
 import { leftOutProblems } from "../format/file-list.ts";
 import {
   type FileSpan,
@@ -78,7 +78,7 @@ export class FileSource extends WatchedFiles implements ShareSource {
     let piece = 0;
     for await (const bytes of pieces) {
       if (bytes) this.#keepIfShared(stream, piece, bytes);
-      yield [bytes ? createHash("sha256").update(bytes).digest() : NO_HASH];
+      yield [bytes ? syncSha256(bytes) : NO_HASH];
       piece++;
     }
   }
@@ -118,7 +118,7 @@ export class FileSource extends WatchedFiles implements ShareSource {
     if (spans.length < 2) return;
     for (const span of spans) {
       const part = bytes.subarray(span.offset, span.offset + span.to - span.from);
-      this.setSpanHash(span, createHash("sha256").update(part).digest());
+      this.setSpanHash(span, syncSha256(part));
     }
     if (this.#keptBytes + bytes.byteLength > MAX_KEPT_BYTES) return;
     this.#kept.set(piece, new Uint8Array(bytes));

@@ -1,7 +1,6 @@
-import { createHash } from "node:crypto";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
+import { syncSha256 } from "../../platform/node/sha256.ts";
 import { badOption } from "../../platform/option-rules.ts";
-import { deferred } from "../../platform/timers.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import type { ShareSink } from "../transfer/ports.ts";
 
@@ -30,10 +29,10 @@ export class StreamSink implements ShareSink {
 
   async store(piece: number, parts: readonly Uint8Array[], hash: Uint8Array): Promise<boolean> {
     const bytes = concatBytes(parts);
-    if (!equalBytes(createHash("sha256").update(bytes).digest(), hash)) return false;
+    if (!equalBytes(syncSha256(bytes), hash)) return false;
     if (piece < this.#nextPiece) return true;
     if (piece > this.#nextPiece) {
-      const turn = deferred();
+      const turn = Promise.withResolvers<void>();
       this.#waiting.set(piece, turn.resolve);
       await turn.promise;
       this.#waiting.delete(piece);

@@ -9,7 +9,7 @@ import {
 import type { Caller } from "../../admission/permissions.ts";
 import type { LimitScale } from "../../admission/rate-limits.ts";
 import type { SignalingOptions } from "../../config/options.ts";
-import { CountMap, ensure } from "../../maps.ts";
+import { CountMap } from "../../maps.ts";
 import type { AudienceStatus, Selection } from "../../monitoring/status.ts";
 import type { ConnectionId } from "../../outgoing.ts";
 import type { Runtime } from "../../ports.ts";
@@ -84,7 +84,9 @@ export class Audience {
   receive(connection: ConnectionId, received: ReceivedReport, now: number): void {
     const { reportMs } = this;
     if (reportMs === undefined) return;
-    const reporter = ensure(this.#reporters, connection, () => this.#reporterOf(received, reportMs));
+    const reporter = this.#reporters.getOrInsertComputed(connection, () =>
+      this.#reporterOf(received, reportMs),
+    );
     const result = this.#judge(reporter, received, now);
     this.count(result);
     if (result !== "accepted") return;

@@ -1,5 +1,4 @@
 import { minute } from "@rivulet/sdk/protocol";
-import { ensure } from "../../maps.ts";
 import type { Selection } from "../../monitoring/status.ts";
 import { addTo, emptyTally, type Tally } from "./tally.ts";
 
@@ -58,5 +57,5 @@ export class History {
 }
 
 export function addStep(steps: Map<number, Tally>, at: number, tally: Tally): void {
-  addTo(ensure(steps, at, emptyTally), tally);
+  addTo(steps.getOrInsertComputed(at, emptyTally), tally);
 }

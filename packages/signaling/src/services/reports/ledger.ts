@@ -1,4 +1,3 @@
-import { ensure } from "../../maps.ts";
 import type { ConnectionId } from "../../outgoing.ts";
 import { History, type Period, type Steps } from "./history.ts";
 import { keyOf, type Place, type Publicity } from "./names.ts";
@@ -77,7 +76,7 @@ export class Ledger {
     const site = this.#sites.has(place.site) ? place.site : "";
     const title = site !== "" && this.#titles.has(keyOf(place)) ? place.title : "";
     const create = () => ({ site, title, history: new History(), isShared: false, marks: 0 });
-    return ensure(this.#rows, keyOf({ site, title }), create);
+    return this.#rows.getOrInsertComputed(keyOf({ site, title }), create);
   }
 
   /** Gives the rows to the largest audiences, and forgets what is too old. */

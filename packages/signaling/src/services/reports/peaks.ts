@@ -1,4 +1,4 @@
-import { CountMap, ensure } from "../../maps.ts";
+import { CountMap } from "../../maps.ts";
 import type { Selection } from "../../monitoring/status.ts";
 import { firstStep, PERIOD_NAMES, type Period, stepAt } from "./history.ts";
 import { keyOf, type Place } from "./names.ts";
@@ -35,7 +35,7 @@ export class Peaks {
 
   #record(scope: string, time: number): void {
     const create = () => ({ hour: new CountMap<number>(), day: new CountMap<number>() });
-    const peaks = ensure(this.#peaks, scope, create);
+    const peaks = this.#peaks.getOrInsertComputed(scope, create);
     for (const period of PERIOD_NAMES) {
       const at = stepAt(period, time);
       peaks[period].set(at, Math.max(peaks[period].of(at), this.#open.of(scope)));

@@ -1,4 +1,3 @@
-import { ensure } from "../../maps.ts";
 import { DAY_MS, HOUR_MS } from "./history.ts";
 import { addTo, bitrateOf, COUNTS, deliveryOf, type Tally } from "./tally.ts";
 import { pooled, SUMS_LENGTH, sumsOf, type VisitFigures } from "./verdict.ts";
@@ -28,7 +27,7 @@ export class Strata {
     const hour = time - (time % HOUR_MS);
     const none = () => new Array<number>(SUMS_LENGTH).fill(0);
     const create = () => ({ site, hour, reportedAt: 0, treatment: none(), control: none() });
-    return ensure(this.#strata, `${site} ${hour}`, create);
+    return this.#strata.getOrInsertComputed(`${site} ${hour}`, create);
   }
 
   /** The first hour of each site. */

@@ -1,5 +1,5 @@
 import type { CauseName, SitePolicy } from "@rivulet/sdk/protocol";
-import { CountMap, ensure } from "../../maps.ts";
+import { CountMap } from "../../maps.ts";
 import type { AudienceStatus, Row, Selection, Step, Verdict } from "../../monitoring/status.ts";
 import { addStep, firstStep, PERIODS, type Period, stepAt } from "./history.ts";
 import type { Ledger, LedgerRow } from "./ledger.ts";
@@ -118,7 +118,7 @@ function isOnlyPassedThrough({ viewers, tally }: PartRow): boolean {
 function merged(rows: readonly PartRow[]): PartRow[] {
   const byPlace = new Map<string, PartRow>();
   for (const row of rows) {
-    const sum = ensure(byPlace, keyOf(row), () => ({ ...row, viewers: 0, tally: emptyTally() }));
+    const sum = byPlace.getOrInsertComputed(keyOf(row), () => ({ ...row, viewers: 0, tally: emptyTally() }));
     sum.viewers += row.viewers;
     sum.isShared ||= row.isShared;
     sum.marks |= row.marks;

@@ -3,7 +3,6 @@ import type { Random } from "@rivulet/sdk/protocol";
 import { addressKey, plainAddress } from "../../admission/client-address.ts";
 import { type LimitScale, TokenBucket, UNSCALED } from "../../admission/rate-limits.ts";
 import type { SignalingOptions } from "../../config/options.ts";
-import { ensure } from "../../maps.ts";
 import { decodeBindingRequest, encodeBindingResponse } from "./binding.ts";
 
 export type StunRates = Pick<SignalingOptions, "stunRate" | "stunAddressRate">;
@@ -72,6 +71,6 @@ export class StunResponder {
     const index = Math.imul(hash ^ (hash >>> 15), FNV_PRIME) >>> (32 - BUCKET_BITS);
     const perSecond = this.#rates.stunAddressRate;
     const burst = ADDRESS_BURST_SECONDS * perSecond;
-    return ensure(this.#buckets, index, () => new TokenBucket({ perSecond, burst }));
+    return this.#buckets.getOrInsertComputed(index, () => new TokenBucket({ perSecond, burst }));
   }
 }

@@ -1,4 +1,3 @@
-import { append } from "../../../base/lists.ts";
 import { isGuessable } from "./guessable.ts";
 import { foldersOf, halvesOf, type SiteNames } from "./site-names.ts";
 
@@ -69,7 +68,7 @@ export class Crawl {
   #addOnceFoldersAreNamed(path: string): void {
     const unnamed = foldersOf(path).find((folder) => !this.#folders.has(folder) && !COUNTER.test(folder));
     if (unnamed === undefined) this.#add(path);
-    else append(this.#waiting, unnamed, path);
+    else this.#waiting.getOrInsert(unnamed, []).push(path);
   }
 
   #addFolder(folder: string): void {

@@ -22,7 +22,7 @@ export function templatedPaths(mpd: string, folder: string, paths: readonly stri
   const urls = templates.flatMap((template) => bases.map((base) => base + template));
   return [...new Set(urls.flatMap((url) => placesOf(url, folder)))].flatMap((template) => {
     const literals = template.split(NUMBER).map((literal) => decoded(literal).normalize());
-    const pattern = new RegExp(`^${literals.map((one) => one.replace(/\W/g, "\\$&")).join("\\d+")}$`);
+    const pattern = new RegExp(`^${literals.map(RegExp.escape).join("\\d+")}$`);
     return withPrefix(paths, literals[0] ?? "").filter((path) => pattern.test(path));
   });
 }

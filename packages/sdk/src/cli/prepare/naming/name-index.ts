@@ -31,17 +31,14 @@ export class NameIndex {
   constructor(names: ReadonlySet<string>) {
     this.#names = names;
     for (const name of names) {
-      const last = [...name.matchAll(WORD)].reverse().find(([word]) => withoutFullStop(word) !== "");
+      const last = [...name.matchAll(WORD)].findLast(([word]) => withoutFullStop(word) !== "");
       if (!last) continue;
       const word = withoutFullStop(last[0]);
       const [before, after] = [last.index, name.length - last.index - word.length];
-      const margins = this.#margins.get(word) ?? [];
+      const margins = this.#margins.getOrInsert(word, []);
       if (margins.some((one) => one[0] === before && one[1] === after)) continue;
       margins.push([before, after]);
-      this.#margins.set(
-        word,
-        margins.sort((a, b) => b[0] + b[1] - a[0] - a[1]),
-      );
+      margins.sort((a, b) => b[0] + b[1] - a[0] - a[1]);
     }
   }
 

@@ -1,5 +1,4 @@
 import { basename } from "node:path/posix";
-import { append } from "../../../base/lists.ts";
 import type { ListedFile } from "../../../platform/node/listed-file.ts";
 import { templatedPaths } from "./dash-templates.ts";
 import { chunkHashesOf } from "./guessable.ts";
@@ -43,15 +42,16 @@ export class SiteNames {
   readonly #named = new Map<string, Named>();
 
   constructor(files: readonly ListedFile[]) {
-    for (const file of [...files].sort((a, b) => a.name.length - b.name.length))
-      append(this.#files, pathOf(file), file);
+    for (const file of files.toSorted((a, b) => a.name.length - b.name.length))
+      this.#files.getOrInsert(pathOf(file), []).push(file);
     this.paths = [...this.#files.keys()].sort();
     const names = new Set(files.map(({ name }) => basename(name).normalize()));
     for (const path of this.paths) {
       const name = basename(path);
       for (const folder of foldersOf(path)) this.#folders.add(folder);
-      for (const key of [name, ...chunkHashesOf(name)]) append(this.#byName, key, path);
-      if (!/\.html?$/i.test(name)) for (const half of halvesOf(path)) append(this.#byHalf, half, path);
+      for (const key of [name, ...chunkHashesOf(name)]) this.#byName.getOrInsert(key, []).push(path);
+      if (!/\.html?$/i.test(name))
+        for (const half of halvesOf(path)) this.#byHalf.getOrInsert(half, []).push(path);
       names.add(name.replace(/\.html?$/, ""));
     }
     this.#index = new NameIndex(new Set([...names, ...this.#folders, ...this.#byName.keys()]));

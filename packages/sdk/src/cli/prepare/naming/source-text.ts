@@ -90,11 +90,8 @@ function characterOf(hex: string): string {
 const referencedTexts = new Map<string, string>();
 
 function referencedText(reference: string): string {
-  let text = referencedTexts.get(reference);
-  if (text === undefined) {
+  return referencedTexts.getOrInsertComputed(reference, () => {
     const [node] = parseFragment(reference).childNodes;
-    text = node && "value" in node ? node.value : reference;
-    referencedTexts.set(reference, text);
-  }
-  return text;
+    return node && "value" in node ? node.value : reference;
+  });
 }

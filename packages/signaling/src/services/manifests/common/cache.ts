@@ -46,9 +46,5 @@ export function shared<Result>(
   key: string,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  const known = running.get(key);
-  if (known) return known;
-  const result = work().finally(() => running.delete(key));
-  running.set(key, result);
-  return result;
+  return running.getOrInsertComputed(key, () => work().finally(() => running.delete(key)));
 }

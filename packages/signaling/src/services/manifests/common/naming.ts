@@ -42,8 +42,7 @@ export function naming(segments: readonly Located[], options: NamingOptions): (s
     const name = canonical(url.href);
     const whole = withoutPlayerParameters(url.href);
     const key = `${name} ${range?.offset}`;
-    const other = first.get(key) ?? whole;
-    first.set(key, other);
+    const other = first.getOrInsert(key, whole);
     if (other !== whole) ambiguous.add(name);
   }
   return ({ url }) => {

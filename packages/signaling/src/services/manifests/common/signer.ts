@@ -88,7 +88,7 @@ export class ManifestSigner {
 export function newChainWriter(): ChainWriter {
   const newSigner = () => {
     const pair = generateKeyPairSync("ed25519");
-    const raw = pair.publicKey.export({ format: "der", type: "spki" }).subarray(-32);
+    const raw = pair.publicKey.export({ format: "raw-public" });
     return {
       key: raw.toString("base64url"),
       sign: (bytes: Uint8Array) => sign(null, bytes, pair.privateKey),

@@ -1,5 +1,3 @@
-import { ensure } from "../../../maps.ts";
-
 /** Video and audio. */
 const MAX_RUNNING = 2;
 
@@ -18,7 +16,7 @@ export class ViewerQueues {
 
   /** Undefined if a later lookup has replaced this one. */
   async run<Result>(viewer: string, work: () => Promise<Result>): Promise<Result | undefined> {
-    const queue = ensure(this.#queues, viewer, () => ({ running: 0 }));
+    const queue = this.#queues.getOrInsertComputed(viewer, () => ({ running: 0 }));
     if (queue.running < MAX_RUNNING) queue.running++;
     else {
       queue.next?.(false);

@@ -1,6 +1,5 @@
 import { isBefore, isOtherSequence } from "@rivulet/sdk/content";
 import { minute, second } from "@rivulet/sdk/protocol";
-import { ensure } from "../../../maps.ts";
 import type { Section } from "../common/section.ts";
 import type { Wanted } from "../digests/digest-source.ts";
 import type { MediaSegment, Presentation, TrackReading } from "../playlists/presentation.ts";
@@ -112,7 +111,7 @@ export class LiveEdge {
     this.#step = format === "hls" ? 1 : (listed[0]?.durationMs || second) / second;
     this.#hasOlder = reading.segments.length > MAX_ENTRIES;
     this.#keys = new Map();
-    for (const { name, key } of listed) ensure(this.#keys, shapeOf(name), () => []).push(key);
+    for (const { name, key } of listed) this.#keys.getOrInsertComputed(shapeOf(name), () => []).push(key);
     this.#newestPosition = newestPosition;
     const newest = listed[Math.min(MAX_ENTRIES, reading.segments.length) - 1];
     this.#newest = format === "hls" && !newest?.range ? newest : undefined;

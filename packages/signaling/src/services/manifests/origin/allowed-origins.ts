@@ -24,7 +24,7 @@ export class AllowedOrigins {
     canonical = (url: string) => url,
   ) {
     this.#origins = origins;
-    this.#mappings = [...mappings].sort((a, b) => b.prefix.length - a.prefix.length);
+    this.#mappings = mappings.toSorted((a, b) => b.prefix.length - a.prefix.length);
     this.#canonicalPrefixes = this.#mappings.map(({ prefix }) => canonical(prefix));
     this.#canonical = canonical;
   }

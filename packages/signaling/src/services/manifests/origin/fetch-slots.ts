@@ -1,4 +1,4 @@
-import { CountMap, ensure } from "../../../maps.ts";
+import { CountMap } from "../../../maps.ts";
 import { type Failure, QUEUE_FULL } from "../common/failure.ts";
 
 /** Whose work it is. */
@@ -153,6 +153,6 @@ export class OriginSlots {
 
   /** `source`: see `AllowedOrigins.sourceOf`. `isReserved`: see `Turn`. */
   of(source: string, isReserved = false): FetchSlots {
-    return ensure(this.#bySource, `${isReserved} ${source}`, () => new FetchSlots(this.#limits));
+    return this.#bySource.getOrInsertComputed(`${isReserved} ${source}`, () => new FetchSlots(this.#limits));
   }
 }

@@ -1,5 +1,4 @@
 import { Worker } from "node:worker_threads";
-import { ensure } from "../../../maps.ts";
 
 export interface FileStats {
   /** What tells the file's versions apart. */
@@ -112,7 +111,7 @@ export class FolderThreads {
   ): Promise<ReturnType<Calls[Name]>> {
     if (this.#isClosed || this.#lanes.get(folder)?.isHung) return Promise.reject(withCode(HUNG));
     return new Promise((resolve, reject) => {
-      const lane = ensure(this.#lanes, folder, () => this.#laneOf(folder));
+      const lane = this.#lanes.getOrInsertComputed(folder, () => this.#laneOf(folder));
       lane.queued.push({ message: [name, args], resolve, reject });
       if (lane.sent.length === 0) this.#waiting.add(lane);
       this.#dispatch();

@@ -2,7 +2,6 @@ import { Agent, type ClientRequest, type IncomingMessage, request as requestHttp
 import { request as requestHttps, Agent as SecureAgent } from "node:https";
 import { mayLeaveFolder } from "../../../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../../../config/options.ts";
-import { ensure } from "../../../maps.ts";
 import type { Session } from "../common/caller.ts";
 import { type Failure, failed } from "../common/failure.ts";
 import { quoted, withoutQuery } from "../common/quoting.ts";
@@ -156,7 +155,7 @@ export class OriginClient {
   /** Connections that may lead to private addresses are never reused for other URLs. */
   #agentFor(url: URL, keepAlive: boolean): Agent {
     const allowPrivate = this.#isTrusted(url);
-    return ensure(this.#agents, `${url.protocol} ${allowPrivate} ${keepAlive}`, () => {
+    return this.#agents.getOrInsertComputed(`${url.protocol} ${allowPrivate} ${keepAlive}`, () => {
       const lookup = pinnedLookup({ resolve: this.#resolve, allowPrivate });
       // Idle connections are closed before the origin, or a firewall on the way, forgets them.
       const options = { lookup, keepAlive, timeout: this.#options.manifestSilenceMs };

@@ -70,7 +70,7 @@ export async function parseMpd(text: string, foundAt: URL): Promise<Mpd> {
   const { root, hasXlink } = await parseXml(text);
   checkExpansion(root, foundAt);
   const written = root.children.find(({ name }) => name === "Location")?.text;
-  const location = written && URL.canParse(written, foundAt) ? new URL(written, foundAt) : undefined;
+  const location = (written && URL.parse(written, foundAt)) || undefined;
   // At first, Shaka Player resolves URLs against `Location`, and dash.js against the MPD's own URL.
   const isMoved = location?.protocol.startsWith("http") && folderOf(location) !== folderOf(foundAt);
   const roots = location && isMoved ? [foundAt, location] : [foundAt];
@@ -134,7 +134,7 @@ function enter(element: XmlElement, outer: Scope): Scope {
   const own = named(element, "BaseURL");
   const bases = outer.bases.flatMap(({ url }) =>
     own.map(({ text, attributes }) => ({
-      url: URL.canParse(text, url) ? new URL(text, url).href : text,
+      url: URL.parse(text, url)?.href ?? text,
       attributes,
     })),
   );

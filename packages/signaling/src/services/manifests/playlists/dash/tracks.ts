@@ -29,7 +29,7 @@ export function tracksOf(mpd: Mpd, url: URL, parts: ReaderParts): ReadonlyMap<st
     return [...found.values()].slice(0, MAX_BASE_URLS);
   };
   // If there are too many tracks, a live stream keeps the newest.
-  for (const period of mpd.live ? [...mpd.periods].reverse() : mpd.periods) {
+  for (const period of mpd.live ? mpd.periods.toReversed() : mpd.periods) {
     const counts = new Map<string, number>();
     let renditions = 0;
     for (const representation of byPriority(period, ({ kind }) => kind)) {
@@ -47,8 +47,7 @@ export function tracksOf(mpd: Mpd, url: URL, parts: ReaderParts): ReadonlyMap<st
           break;
         }
         const track = { id, kind, url, ...(mirror > 0 && { isMirror: true }) };
-        const found = tracks.get(id) ?? { track, sources: [] };
-        tracks.set(id, found);
+        const found = tracks.getOrInsert(id, { track, sources: [] });
         found.sources.push(source);
       }
     }
