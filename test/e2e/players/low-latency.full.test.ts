@@ -21,7 +21,7 @@ const SHARED = {
   segments: { pattern: /seg\d+\.m4s$/, count: 1 },
 };
 
-/** What follows the video element and Rivulet's script tag. It defines `start`. */
+/** What follows the video element and Rivulet's script tag. */
 type Player = (playlist: string) => string;
 
 const hls =
@@ -31,8 +31,8 @@ const hls =
     <script src="/rivulet-hls.js"></script>
     <script>
       const hls = new Hls({ lowLatencyMode: ${lowLatencyMode} });
+      hls.loadSource("${playlist}");
       hls.attachMedia(document.querySelector("video"));
-      window.start = () => hls.loadSource("${playlist}");
     </script>`;
 
 const PLAYERS: Readonly<Record<string, Player>> = {
@@ -40,8 +40,8 @@ const PLAYERS: Readonly<Record<string, Player>> = {
   "Video.js": (playlist) => `<script src="/modules/video.js/dist/video.min.js"></script>
     <script src="/rivulet-videojs.js"></script>
     <script>
-      const player = videojs(document.querySelector("video"), { html5: { vhs: { overrideNative: true } } });
-      window.start = () => player.src({ src: "${playlist}", type: "application/x-mpegURL" });
+      videojs(document.querySelector("video"), { html5: { vhs: { overrideNative: true } } })
+        .src({ src: "${playlist}", type: "application/x-mpegURL" });
     </script>`,
   "Shaka Player": (playlist) => `<script src="/modules/shaka-player/dist/shaka-player.compiled.js"></script>
     <script type="module">
@@ -50,7 +50,7 @@ const PLAYERS: Readonly<Record<string, Player>> = {
       player.configure({ streaming: { lowLatencyMode: true, preferNativeHls: false } });
       await player.attach(document.querySelector("video"));
       rivuletShaka(player, Rivulet.current, shaka);
-      window.start = () => player.load("${playlist}");
+      await player.load("${playlist}");
     </script>`,
 };
 
@@ -69,12 +69,6 @@ async function assertShared(t: TestContext, player: Player, loads: keyof typeof 
       ${player(`${cdn.url}/index.m3u8`)}`;
   // One who does not upload leaves each part to the other for as long as its buffer allows.
   const viewers = [await stage.visit(page()), await stage.visit(page('data-upload="off"'))] as const;
-  // An engine that starts late has the first parts before a manifest that lists them, and says so.
-  for (const { page } of viewers) await page.evaluate("Rivulet.current.ready");
-  for (const { page } of viewers) {
-    await waitFor(() => page.evaluate("Boolean(window.start)"));
-    await page.evaluate("void start()");
-  }
   const { pattern, count } = SHARED[loads];
   await waitForStats(
     viewers[1],
@@ -96,14 +90,6 @@ function playedSeconds({ page }: Viewer): Promise<number> {
     const lengths = Array.from({ length: played.length }, (_, at) => played.end(at) - played.start(at));
     return lengths.reduce((sum, length) => sum + length, 0);
   });
-}
-
-/** The number of the newest complete part that a playlist or a manifest names. */
-function newestPartOf(text: string): number {
-  const names = text.replace(/^#EXT-X-PRELOAD-HINT.*/m, "").matchAll(/seg(\d+)\.(\d+)\.m4s/g);
-  return Math.max(
-    ...Array.from(names, ([, segment, part]) => Number(segment) * PARTS_PER_SEGMENT + Number(part)),
-  );
 }
 
 /** A packager, its watcher, and an origin that holds blocking playlist reloads. */
@@ -128,13 +114,7 @@ async function startChannel(t: TestContext) {
   t.after(() => channel.stop());
   const watcher = await startManifestWatcher(folder);
   const cdn = await startTestOrigin({ latencyMs: 20 });
-  let isOver = false;
-  const untilListed = (part: number) =>
-    waitFor(() => isOver || newestPartOf(readFileSync(join(folder, "rivulet.json"), "utf8")) >= part, {
-      seconds: 60,
-    });
   t.after(async () => {
-    isOver = true;
     channel.stop();
     await Promise.all([watcher.stop(), cdn.close()]);
     rmSync(folder, { recursive: true });
@@ -145,10 +125,7 @@ async function startChannel(t: TestContext) {
     await channel.available(url);
     // From a folder, the test origin would take the length of one version of a file, and the bytes of the next.
     const file = join(folder, url.pathname);
-    const bytes = existsSync(file) ? readFileSync(file) : undefined;
-    // The watcher is a process of its own, which a busy machine makes late.
-    if (url.pathname === "/index.m3u8") await untilListed(newestPartOf(String(bytes)));
-    if (bytes) cdn.files.set(url.pathname, bytes);
+    if (existsSync(file)) cdn.files.set(url.pathname, readFileSync(file));
     respond?.(request, response);
   });
   return cdn;
