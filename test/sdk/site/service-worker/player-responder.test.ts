@@ -68,6 +68,7 @@ async function openPlayer(t: TestContext, { film = FILM, url = VIDEO } = {}) {
   return {
     ...{ network, page, origin, request, paused },
     fromOrigin: () => network.requests.map(({ range }) => range),
+    identities: () => network.requests.map(({ identity }) => identity),
     isListed: () => heads.get(listed)?.isListed,
   };
 }
@@ -88,13 +89,14 @@ for (const from of [0, 2 * PIECE + 1000])
   });
 
 test("the origin gets no more than 8 MiB ahead of a paused player, and continues when that reads on", async (t) => {
-  const { paused, origin, network, fromOrigin } = await openPlayer(t);
+  const { paused, origin, network, fromOrigin, identities } = await openPlayer(t);
   const { playTo } = await paused();
   const { bytes } = origin;
   assert.ok(bytes >= MAX_UNREAD_BYTES && bytes < MAX_UNREAD_BYTES + 3 * PIECE, `${bytes}`);
   assert.ok(network.requests[0]?.cancelled);
   await playTo();
   assert.deepEqual(fromOrigin(), ["bytes=0-", `bytes=${bytes - (bytes % PIECE)}-${FILM.length - 1}`]);
+  assert.deepEqual(identities(), [IDENTITY, IDENTITY]);
 });
 
 test("a response for a URL that may expire is not cancelled for being ahead", async (t) => {
@@ -160,23 +162,13 @@ test("the origin sends the first MiB, and peers the rest, as it is played", asyn
   assert.deepEqual([fromOrigin(), network.requests[0]?.cancelled], [["bytes=0-"], true]);
 });
 
-test("after a seek to what peers have, the origin is asked for the first MiB alone", async (t) => {
-  const { paused, request, page, fromOrigin } = await openPlayer(t);
+test("after a seek to what peers have, the origin is asked for the first MiB alone, with the player's referrer and credentials", async (t) => {
+  const { paused, request, page, fromOrigin, identities } = await openPlayer(t);
   await (await paused()).cancel();
   page.availability = "all";
   await (await request(5 * MIB + 1000)).playTo();
   assert.deepEqual(fromOrigin().slice(1), [`bytes=${5 * MIB + 1000}-${6 * MIB + PIECE - 1}`]);
-});
-
-test("a continuation and a seek have the credentials and the referrer of the player's own request", async (t) => {
-  const { paused, request, page, network } = await openPlayer(t);
-  await (await paused()).playTo();
-  page.availability = "all";
-  await (await request(5 * MIB)).cancel();
-  assert.deepEqual(
-    network.requests.map(({ identity }) => identity),
-    [IDENTITY, IDENTITY, IDENTITY],
-  );
+  assert.deepEqual(identities(), [IDENTITY, IDENTITY]);
 });
 
 test("when the peers leave, one request gets the rest", async (t) => {
