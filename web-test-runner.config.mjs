@@ -1,12 +1,11 @@
 // `wtr`: the tests that need a real browser, test/browser/**/*.test.ts. The last line is `N passed, N failed`.
 import { join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import { chromeLauncher } from "@web/test-runner";
 import { build } from "esbuild";
 import { CHROMIUM_ARGS, findProgram } from "./scripts/setup/programs.ts";
 
 const minute = 60_000;
-const rootDir = fileURLToPath(new URL(".", import.meta.url));
+const rootDir = import.meta.dirname;
 
 export default {
   rootDir,

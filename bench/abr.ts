@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { Browser } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
@@ -17,8 +16,8 @@ import { runFfmpeg } from "./support/ffmpeg.ts";
 import { medianAndRange, metric, printTable } from "./support/results.ts";
 import { CDN_CORS, pageOrigin } from "./support/two-origins.ts";
 
-const DIST = fileURLToPath(new URL("../packages/sdk/dist/", import.meta.url));
-const NPM = fileURLToPath(new URL("../node_modules/", import.meta.url));
+const DIST = join(import.meta.dirname, "../packages/sdk/dist/");
+const NPM = join(import.meta.dirname, "../node_modules/");
 const KBITS = [300, 1000, 2500];
 const FAST = { bytesPerSecond: 1_000_000, ms: 15_000 };
 const SLOW = { bytesPerSecond: 62_500, ms: 75_000 };

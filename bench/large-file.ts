@@ -1,6 +1,7 @@
 // Time to the first frame, and to the first frame after a seek, in a file of 1.1 GiB at 4 Mbit/s, ÷ that without Rivulet.
+
 import { readFile } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Page } from "puppeteer-core";
 import { startSignalingServer } from "#signaling/index.ts";
@@ -39,7 +40,7 @@ const { runs, cases, audiences } = readArguments(() => {
   };
 }, "npm run bench -- large-file [RUNS] [--cases ranges,front,back] [--audiences alone,peer]");
 
-const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
+const path = (relative: string) => join(import.meta.dirname, relative);
 const dist = path("../packages/sdk/dist/");
 const server = await startSignalingServer({ port: 0, logLevel: "warn" });
 const origin = await startTestOrigin({

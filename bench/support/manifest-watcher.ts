@@ -2,9 +2,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { root } from "../../scripts/root.ts";
 
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const READY_WITHIN_MS = 15_000;
 
 export interface ManifestWatcher {
@@ -13,9 +12,9 @@ export interface ManifestWatcher {
 
 /** Runs `rivulet manifest --watch` beside a packager's folder; resolves when the manifest is there. */
 export async function startManifestWatcher(folder: string): Promise<ManifestWatcher> {
-  const program = join(ROOT, "packages/sdk/src/cli/main.ts");
+  const program = join(root, "packages/sdk/src/cli/main.ts");
   const args = ["--conditions=rivulet-source", program, "manifest", "--watch", folder];
-  const child = spawn(process.execPath, args, { cwd: ROOT, stdio: ["ignore", "ignore", "pipe"] });
+  const child = spawn(process.execPath, args, { cwd: root, stdio: ["ignore", "ignore", "pipe"] });
   const kill = () => child.kill();
   // Also when the bench is interrupted.
   process.once("exit", kill);

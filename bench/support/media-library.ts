@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempDisposableSync, renameSync, writeFileSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -52,17 +52,15 @@ function isSegment(file: string, rendition: string): boolean {
 function encode(recipe: MediaRecipe, folder: string): void {
   console.error(`Encoding ${recipe.name} (${recipe.container}) with ffmpeg …`);
   mkdirSync(CACHE, { recursive: true });
-  const draft = mkdtempSync(join(CACHE, "draft-"));
+  using draft = mkdtempDisposableSync(join(CACHE, "draft-"));
   try {
     for (const rendition of recipe.renditions)
-      encodeRendition(recipe, rendition, join(draft, rendition.name));
-    writeFileSync(join(draft, "master.m3u8"), masterPlaylist(recipe));
-    renameSync(draft, folder);
+      encodeRendition(recipe, rendition, join(draft.path, rendition.name));
+    writeFileSync(join(draft.path, "master.m3u8"), masterPlaylist(recipe));
+    renameSync(draft.path, folder);
   } catch (error) {
     // Another process has encoded the same recipe meanwhile.
     if (!existsSync(folder)) throw error;
-  } finally {
-    rmSync(draft, { recursive: true, force: true });
   }
 }
 

@@ -1,4 +1,4 @@
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { startSignalingServer } from "#signaling/index.ts";
 import { IN_PARALLEL, launchChromium } from "../../test/support/chromium.ts";
 import { Relay } from "../../test/support/relay.ts";
@@ -10,7 +10,7 @@ import { playerPages } from "../../test/support/video/player-pages.ts";
 import { openViewer, type VideoViewer, type VisitOptions } from "../../test/support/video/viewer.ts";
 import { CDN_CORS, pageOrigin } from "./two-origins.ts";
 
-const HLS = fileURLToPath(new URL("../../node_modules/hls.js/dist/", import.meta.url));
+const HLS = join(import.meta.dirname, "../../node_modules/hls.js/dist/");
 /** Tells the origin whose link to use. It is CORS-safelisted: a custom header would add a preflight to each request. */
 const VIEWER_HEADER = "content-language";
 

@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { seededRandom } from "../../packages/sdk/src/base/random.ts";
 import { makeNoise } from "./noise.ts";
 import { Picture, type Size } from "./picture.ts";
@@ -14,7 +13,7 @@ import { terrainStl } from "./terrain.ts";
 
 /** Change it whenever a scene changes: an older set is then made again. */
 export const EDITION = "6";
-export const GENERATED_DIR = fileURLToPath(new URL("../public/generated", import.meta.url));
+export const GENERATED_DIR = join(import.meta.dirname, "../public/generated");
 const SEED = 2024;
 const SIZE = { width: 1600, height: 1000 };
 /** Levels of 255. Enough to hide banding, and what gives each PNG its weight of about 2 MB. */

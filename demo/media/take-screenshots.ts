@@ -1,14 +1,15 @@
 // Writes the home page's pictures of three pages, and the README's of the video page. After `npm run build`:
 // node --conditions=rivulet-source demo/media/take-screenshots.ts
+
 import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { holdClipSegment } from "../../test/demo/support/clip.ts";
 import { type DemoPage, openDemo } from "../../test/demo/support/demo-stage.ts";
 import { choose, press, shownLink } from "../../test/demo/support/share-visitors.ts";
 import { ensureGenerated, GENERATED_DIR } from "../assets/generate.ts";
 
-const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+const pathOf = (name: string): string => join(import.meta.dirname, name);
 const CARD = { width: 1040, height: 585 };
 /** Of the site's menu. */
 const HEAD_PIXELS = 68;

@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { root } from "../../scripts/root.ts";
 import { draftOf } from "../assets/generate.ts";
 
-const PROGRAM = fileURLToPath(new URL("../assets/generate-main.ts", import.meta.url));
+const PROGRAM = join(import.meta.dirname, "../assets/generate-main.ts");
 
 export interface BackgroundGallery {
   /** Resolves with whether the folder was filled. */

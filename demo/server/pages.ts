@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import type { ChannelClock } from "./live/channel.ts";
 import type { OwnVideo } from "./video/own-video.ts";
 import { playerFor, recipeFor } from "./video/recipe.ts";
@@ -21,7 +21,7 @@ export interface PageFacts {
 }
 
 const CLIP = {
-  folder: fileURLToPath(new URL("../public/media/clip", import.meta.url)),
+  folder: join(import.meta.dirname, "../public/media/clip"),
   playlist: "index.m3u8",
 };
 

@@ -1,7 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import { RivuletError } from "../../packages/sdk/src/base/errors.ts";
 import { buildManifest } from "../../packages/sdk/src/cli/manifest-builder.ts";
 import { modifiedNow } from "../../test/support/static-files.ts";
@@ -74,9 +73,9 @@ export interface Site {
 }
 
 const CLIP = "/media/clip/";
-const modulesDir = fileURLToPath(new URL("../../node_modules/", import.meta.url));
-const publicDir = fileURLToPath(new URL("../public/", import.meta.url));
-const sdkDir = fileURLToPath(new URL("../../packages/sdk/dist/", import.meta.url));
+const modulesDir = join(import.meta.dirname, "../../node_modules/");
+const publicDir = join(import.meta.dirname, "../public/");
+const sdkDir = join(import.meta.dirname, "../../packages/sdk/dist/");
 
 /** Starts the origin, the signaling server and the live channel on this machine's loopback address. */
 export async function startSite({

@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { accountOf } from "#demo/server/origin-account.ts";
 import { renderPages } from "#demo/server/pages.ts";
 import { pacePerViewer } from "#demo/server/viewer-bandwidth.ts";
 import { RequestLog } from "../support/test-origin-log.ts";
 
-const publicDir = fileURLToPath(new URL("../../demo/public/", import.meta.url));
+const publicDir = join(import.meta.dirname, "../../demo/public/");
 const mediaDir = join(publicDir, "media");
 const PAGES = [
   "index.html",
@@ -48,10 +47,11 @@ test("playlists, manifests and other folders are no content", () => {
 });
 
 test("a program's error output is text on the page, never markup", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "rivulet-pages-"));
-  for (const name of PAGES) await writeFile(join(directory, name), "<p>{{no-clock}}</p>{{signal}}{{clock}}");
+  await using directory = await mkdtempDisposable(join(tmpdir(), "rivulet-pages-"));
+  for (const name of PAGES)
+    await writeFile(join(directory.path, name), "<p>{{no-clock}}</p>{{signal}}{{clock}}");
   const clock = { kind: "none", why: '<script>alert("1")</script> & $&' } as const;
-  const pages = await renderPages(`${directory}/`, {
+  const pages = await renderPages(`${directory.path}/`, {
     signalUrl: "ws://x",
     statusUrl: "http://x/status",
     videoUrl: "http://x/media/clip/",
@@ -60,7 +60,6 @@ test("a program's error output is text on the page, never markup", async () => {
     originMbit: 20,
     clock,
   });
-  await rm(directory, { recursive: true });
   const text = new TextDecoder().decode(pages.get("/live.html"));
   assert.equal(text, "<p>&lt;script&gt;alert(&quot;1&quot;)&lt;/script&gt; &amp; $&amp;</p>ws://xnone");
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempDisposableSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
@@ -52,24 +52,26 @@ const compilerOptions = {
   noEmit: true,
 };
 
-test("every JavaScript and TypeScript example in the documentation type-checks", (context) => {
+test("every JavaScript and TypeScript example in the documentation type-checks", () => {
   // Pages about the tests quote test code.
   const pages = filesMatching("*.md").filter((page) => !page.startsWith("test/"));
   const examples = pages.flatMap(examplesOf);
   assert.ok(examples.some(({ name }) => name.startsWith("docs/rooms.md")));
-  const folder = mkdtempSync(join(tmpdir(), "rivulet-examples-"));
-  context.after(() => rmSync(folder, { recursive: true }));
-  symlinkSync(join(root, "node_modules"), join(folder, "node_modules"), "junction");
+  using folder = mkdtempDisposableSync(join(tmpdir(), "rivulet-examples-"));
+  symlinkSync(join(root, "node_modules"), join(folder.path, "node_modules"), "junction");
   const files = [...examples, { name: "context.d.ts", code: CONTEXT }];
   for (const { name, code } of files) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), code);
+    mkdirSync(dirname(join(folder.path, name)), { recursive: true });
+    writeFileSync(join(folder.path, name), code);
   }
   const project = { compilerOptions, files: files.map(({ name }) => name) };
-  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(project));
+  writeFileSync(join(folder.path, "tsconfig.json"), JSON.stringify(project));
 
   const tsc = join(root, "node_modules/typescript/bin/tsc");
-  const { status, stdout, stderr } = spawnSync(process.execPath, [tsc], { cwd: folder, encoding: "utf8" });
+  const { status, stdout, stderr } = spawnSync(process.execPath, [tsc], {
+    cwd: folder.path,
+    encoding: "utf8",
+  });
   assert.equal(status, 0, `Fix the examples, or declare what they assume in CONTEXT:\n${stdout}${stderr}`);
 });
 

@@ -3,9 +3,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
+import { root } from "../../scripts/root.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
 const files = git("ls-files", "--cached", "--others", "--exclude-standard", "-z")
   .split("\0")
   .filter((file) => file !== "" && existsSync(join(root, file)));

@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { readScriptTag, readSiteTag } from "#sdk/page/script-attributes.ts";
 import { filesIn, runCli } from "#test/support/cli/run-cli.ts";
 import { fixture, missingFrom, withoutAdditions } from "./fixture.ts";
@@ -17,7 +16,7 @@ const { modules, scripts, commands, flags, errorCodes, tag } = fixture<{
   tag: { dataset: DOMStringMap; options: object };
 }>("names");
 
-const packages = fileURLToPath(new URL("../../packages", import.meta.url));
+const packages = join(import.meta.dirname, "../../packages");
 
 for (const [path, names] of Object.entries(modules)) {
   test(`${path} exports every released name`, async () => {

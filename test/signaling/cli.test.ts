@@ -4,16 +4,15 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { plant } from "#test/support/cli/run-cli.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+import { root } from "../../scripts/root.ts";
 import { contentNo, identity } from "../support/signaling/identities.ts";
 import { serve } from "../support/signaling/manifest-stage.ts";
 import { TestClient } from "../support/signaling/test-client.ts";
 import { signedToken, TOKEN_SECRET } from "../support/signaling/tokens.ts";
 
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const CLI = "packages/signaling/dist/cli.js";
 /** So that no timeout ends a shutdown early. */
 const PATIENT = ["--close-timeout-ms", "60000"];
@@ -26,7 +25,7 @@ interface Run {
 }
 
 function rivuletSignal(t: TestContext, ...args: string[]): Run {
-  const child = spawn(process.execPath, [CLI, ...args], { cwd: ROOT, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(process.execPath, [CLI, ...args], { cwd: root, stdio: ["ignore", "pipe", "pipe"] });
   t.after(() => child.kill("SIGKILL"));
   const output = { stdout: "", stderr: "" };
   child.stdout.setEncoding("utf8").on("data", (text: string) => {

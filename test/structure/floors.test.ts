@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { parse } from "jsonc-parser";
 import { fullTest } from "#test/support/full.ts";
+import { root } from "../../scripts/root.ts";
 import { brokenRules } from "./rules.ts";
 import { readSourceTree } from "./source-tree.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
 const files = readSourceTree(root);
 
 test("imports run downward, without circles, through the published doors", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
@@ -8,18 +8,14 @@ import { readSourceTree } from "./source-tree.ts";
 
 /** Plants files, "sdk/base/a.ts" standing for packages/sdk/src/base/a.ts, and returns the rules they break. */
 function check(planted: Readonly<Record<string, string>>): string[] {
-  const root = mkdtempSync(join(tmpdir(), "rivulet-rules-"));
-  try {
-    for (const [name, text] of Object.entries(planted)) {
-      const [pack, ...rest] = name.split("/");
-      const file = join(root, "packages", pack as string, "src", ...rest);
-      mkdirSync(dirname(file), { recursive: true });
-      writeFileSync(file, text);
-    }
-    return brokenRules(readSourceTree(root));
-  } finally {
-    rmSync(root, { recursive: true });
+  using root = mkdtempDisposableSync(join(tmpdir(), "rivulet-rules-"));
+  for (const [name, text] of Object.entries(planted)) {
+    const [pack, ...rest] = name.split("/");
+    const file = join(root.path, "packages", pack as string, "src", ...rest);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
   }
+  return brokenRules(readSourceTree(root.path));
 }
 
 function assertOne(broken: readonly string[], pattern: RegExp): void {

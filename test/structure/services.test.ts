@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { readSourceTree } from "./source-tree.ts";
 
 const SERVICES = "packages/signaling/src/services/";
 const REGISTRY = `${SERVICES}index.ts`;
-const files = readSourceTree(fileURLToPath(new URL("../..", import.meta.url)));
+const files = readSourceTree(join(import.meta.dirname, "../../"));
 
 function serviceOf(path = ""): string | undefined {
   return path.startsWith(SERVICES) && path !== REGISTRY

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { renameSync, writeFileSync } from "node:fs";
-import { mkdir, mkdtemp, rm, symlink, utimes, writeFile } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, symlink, utimes, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -25,17 +25,13 @@ async function withOrigin(
 }
 
 async function withDirectory(run: (root: string) => Promise<void>): Promise<void> {
-  const outer = await mkdtemp(join(tmpdir(), "rivulet-origin-"));
-  try {
-    await mkdir(join(outer, "root/sub"), { recursive: true });
-    await writeFile(join(outer, "secret.txt"), "secret");
-    await writeFile(join(outer, "root/index.html"), "<p>front</p>");
-    await writeFile(join(outer, "root/sub/index.html"), "<p>sub</p>");
-    await symlink(join(outer, "secret.txt"), join(outer, "root/link.txt"));
-    await run(join(outer, "root"));
-  } finally {
-    await rm(outer, { recursive: true, force: true });
-  }
+  await using outer = await mkdtempDisposable(join(tmpdir(), "rivulet-origin-"));
+  await mkdir(join(outer.path, "root/sub"), { recursive: true });
+  await writeFile(join(outer.path, "secret.txt"), "secret");
+  await writeFile(join(outer.path, "root/index.html"), "<p>front</p>");
+  await writeFile(join(outer.path, "root/sub/index.html"), "<p>sub</p>");
+  await symlink(join(outer.path, "secret.txt"), join(outer.path, "root/link.txt"));
+  await run(join(outer.path, "root"));
 }
 
 /** A request whose path the client does not tidy up first. */

@@ -2,7 +2,6 @@ import { execFile, execFileSync, spawn } from "node:child_process";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { BYTES_PER_MBIT, type NetworkProfile } from "./profiles.ts";
 
@@ -16,7 +15,7 @@ export const CDN_ADDRESS = "198.19.0.4";
 /** For `enterNamespaces`: named namespaces and temporary files are stored in a file system that goes with the run. */
 export const PRIVATE_FILES = "mount -t tmpfs bench /run; mkdir /run/tmp; export TMPDIR=/run/tmp";
 
-const DELAY_SOURCE = fileURLToPath(new URL("delay.c", import.meta.url));
+const DELAY_SOURCE = join(import.meta.dirname, "delay.c");
 const FRAME_BYTES = 1514;
 const EVERY_NAMESPACE = `ip link set lo up
   sysctl -qew net.ipv6.conf.all.disable_ipv6=1 net.ipv6.conf.default.disable_ipv6=1

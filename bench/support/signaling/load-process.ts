@@ -1,9 +1,9 @@
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
+import { root } from "../../../scripts/root.ts";
 import { LOAD_CORE, request, startPinned } from "./children.ts";
 import type { Command, Results } from "./load-commands.ts";
 
-const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
-const PROGRAM = fileURLToPath(new URL("load.ts", import.meta.url));
+const PROGRAM = join(import.meta.dirname, "load.ts");
 
 export interface LoadProcess {
   /** Throws what went wrong there. */
@@ -16,7 +16,7 @@ export interface LoadProcess {
 /** Starts a load generator on the load's core. */
 export function startLoad(): LoadProcess {
   const options = ["--conditions=rivulet-source", "--max-semi-space-size=64"];
-  const child = startPinned(LOAD_CORE, process.execPath, [...options, PROGRAM], ROOT);
+  const child = startPinned(LOAD_CORE, process.execPath, [...options, PROGRAM], root);
   return {
     run: async <Type extends Command["type"]>(command: Extract<Command, { readonly type: Type }>) => {
       const response: unknown = await request(child, command);

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { freePort } from "../../../test/support/free-port.ts";
 import { type Child, request, SERVER_CORE, startPinned } from "./children.ts";
 
@@ -96,5 +96,5 @@ function isListening(port: number): Promise<boolean> {
 }
 
 function file(name: string): string {
-  return fileURLToPath(new URL(name, import.meta.url));
+  return join(import.meta.dirname, name);
 }

@@ -4,21 +4,20 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readFileSync,
   renameSync,
-  rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 import { SITES, type SiteName } from "./catalogue.ts";
 import type { Project } from "./content/project.ts";
 import { filesBelow } from "./files.ts";
 
-const HERE = fileURLToPath(new URL(".", import.meta.url));
+const HERE = import.meta.dirname;
 const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "rivulet", "bench-sites");
 const PACKAGE_FILES = ["package.json", "package-lock.json", "import.js"].map((name) => `projects/${name}`);
 const SHARED_FILES = ["report.js", "rivulet-controls.js", "vite.config.js"].map((name) => `projects/${name}`);
@@ -74,13 +73,9 @@ async function openProject(root: string, packages: string): Promise<Project> {
 async function cached(folder: string, fill: (draft: string) => void | Promise<void>): Promise<string> {
   if (existsSync(folder)) return folder;
   mkdirSync(dirname(folder), { recursive: true });
-  const draft = mkdtempSync(`${folder}-draft-`);
-  try {
-    await fill(draft);
-    if (!existsSync(folder)) renameSync(draft, folder);
-  } finally {
-    rmSync(draft, { recursive: true, force: true });
-  }
+  using draft = mkdtempDisposableSync(`${folder}-draft-`);
+  await fill(draft.path);
+  if (!existsSync(folder)) renameSync(draft.path, folder);
   return folder;
 }
 

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtempDisposable, readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,8 +26,8 @@ export async function readCertificate(certFile: string, keyFile: string): Promis
 
 /** @throws RivuletError `bad-option` where openssl is missing. */
 export async function selfSignedCertificate(host: string): Promise<Certificate> {
-  const folder = await mkdtemp(join(tmpdir(), "rivulet-certificate-"));
-  const [certFile, keyFile] = [join(folder, "cert.pem"), join(folder, "key.pem")];
+  await using folder = await mkdtempDisposable(join(tmpdir(), "rivulet-certificate-"));
+  const [certFile, keyFile] = [join(folder.path, "cert.pem"), join(folder.path, "key.pem")];
   try {
     await promisify(execFile)("openssl", [
       ...["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "7", "-subj", "/CN=Rivulet demo"],
@@ -44,7 +44,5 @@ export async function selfSignedCertificate(host: string): Promise<Certificate> 
     const message =
       "openssl could not make a certificate for --host. Install it, or pass --tls-cert and --tls-key.";
     throw new RivuletError("bad-option", message, { cause });
-  } finally {
-    await rm(folder, { recursive: true, force: true });
   }
 }

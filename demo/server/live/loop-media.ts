@@ -1,6 +1,5 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 /** A segment of the recording that the channel loops. */
 export interface LoopSegment {
@@ -8,7 +7,7 @@ export interface LoopSegment {
   readonly durationMs: number;
 }
 
-const mediaDir = fileURLToPath(new URL("../../public/media/channel/", import.meta.url));
+const mediaDir = join(import.meta.dirname, "../../public/media/channel/");
 
 /** Reads the committed loop, in the order of its playlist. */
 export async function readLoop(directory = mediaDir): Promise<readonly LoopSegment[]> {

@@ -3,11 +3,10 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
 import { within } from "../../../packages/sdk/src/platform/timers.ts";
 import { FIRST_IMAGES, type SuperPeerState } from "../../src/network/state.ts";
 
-const CLI = fileURLToPath(new URL("../../../packages/sdk/dist/cli.js", import.meta.url));
+const CLI = join(import.meta.dirname, "../../../packages/sdk/dist/cli.js");
 const STARTS_WITHIN_MS = 30_000;
 
 interface SuperPeerOptions {

@@ -5,12 +5,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import type { WriteStream } from "node:tty";
-import { fileURLToPath } from "node:url";
 import { readOptions } from "#demo/server/options.ts";
 import { runViewers } from "#demo/server/run-viewers.ts";
 import type { Site } from "#demo/server/site.ts";
 import { Terminal } from "#demo/server/terminal.ts";
 import { quoted } from "#sdk/cli/printed-command.ts";
+import { root } from "../../../scripts/root.ts";
 import { program } from "../../../scripts/setup/programs.ts";
 import { CHEAP_DRAWING } from "../../demo/support/cheap-drawing.ts";
 import { leaveClipToPeers, leaveOneRendition } from "../../demo/support/clip.ts";
@@ -18,8 +18,6 @@ import { smallGallery, startSmallSite } from "../../demo/support/small-site.ts";
 import { plant } from "../../support/cli/run-cli.ts";
 import { fullTest } from "../../support/full.ts";
 import { withhold } from "../../support/withhold.ts";
-
-const root = fileURLToPath(new URL("../../../", import.meta.url));
 
 /** A `CHROME_PATH` that starts this browser with arguments that save CPU time. */
 function cheapBrowser(t: TestContext, path: string): string {

@@ -3,7 +3,6 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { startManifestWatcher } from "../../../bench/support/manifest-watcher.ts";
 import { openMedia } from "../../../bench/support/media-library.ts";
 import { LowLatencyChannel, PART_MS } from "../../support/low-latency-channel.ts";
@@ -13,7 +12,7 @@ import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 
-const MODULES = fileURLToPath(new URL("../../../node_modules/", import.meta.url));
+const MODULES = join(import.meta.dirname, "../../../node_modules/");
 const PARTS_PER_SEGMENT = 8;
 /** The names of what must come from the peer, and how many of them. */
 const SHARED = {

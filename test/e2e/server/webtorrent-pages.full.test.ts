@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
 import { MIB } from "#sdk/base/bytes.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
@@ -17,7 +17,7 @@ import { connected, download, seed, serveWebTorrent } from "../../support/third-
 import { playerPages } from "../../support/video/player-pages.ts";
 import { openViewer, type VideoViewer } from "../../support/video/viewer.ts";
 
-const HLS = fileURLToPath(new URL("../../../node_modules/hls.js/dist/", import.meta.url));
+const HLS = join(import.meta.dirname, "../../../node_modules/hls.js/dist/");
 const media = (name: string) => readFileSync(new URL(`../../support/media/${name}`, import.meta.url));
 const playlist = media("film.m3u8");
 const video = media("film.mpegts");

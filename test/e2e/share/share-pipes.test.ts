@@ -6,14 +6,13 @@ import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { MIB } from "#sdk/base/bytes.ts";
 import { plant, startCli } from "#test/support/cli/run-cli.ts";
 import { fullTest } from "#test/support/full.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
-const CLI = fileURLToPath(new URL("../../../packages/sdk/dist/cli.js", import.meta.url));
+const CLI = join(import.meta.dirname, "../../../packages/sdk/dist/cli.js");
 const LINK = /rivulet get (\S+) --signal /;
 const UNLESS_STUCK = { timeout: 120_000 };
 

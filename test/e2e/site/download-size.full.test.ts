@@ -5,7 +5,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { Browser } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
@@ -18,7 +17,7 @@ import { clickLink, connected, DownloadFolder, saveTo } from "./support/download
 import { withoutTimeLimits } from "./support/time-limits.ts";
 import { controlled, text } from "./support/worker-page.ts";
 
-const dist = fileURLToPath(new URL("../../../packages/sdk/dist/", import.meta.url));
+const dist = join(import.meta.dirname, "../../../packages/sdk/dist/");
 const SIZE_MIB = 1024;
 const QUOTA_BYTES = (SIZE_MIB / 4) * MIB;
 const SECONDS = 600;

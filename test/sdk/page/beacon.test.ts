@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { Emitter } from "#sdk/base/emitter.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { minute } from "#sdk/base/time.ts";
@@ -256,10 +256,7 @@ test("the reference names every field that is sent", () => {
   };
   emit("problem", UNREACHABLE);
   tick();
-  const page = readFileSync(
-    fileURLToPath(new URL("../../../docs/reference/stats.md", import.meta.url)),
-    "utf8",
-  );
+  const page = readFileSync(join(import.meta.dirname, "../../../docs/reference/stats.md"), "utf8");
   const text = page.split("\n## ").find((section) => section.startsWith("[`BeaconBody`]")) ?? "";
   const listed = Array.from(text.matchAll(/`([a-z]\w*)[`?:]/g), ([, name]) => name);
   assert.deepEqual([...new Set(listed)].sort(), Object.keys(sent[0] as BeaconBody).sort());

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -234,10 +234,9 @@ test("a redirect of the key set is followed within its origin, and not to anothe
   assert.equal(other.state.asked, 0);
 });
 
-test("keys in a file are read at start, and again when a token names a new one", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "rivulet-keys-"));
-  t.after(() => rm(folder, { recursive: true }));
-  const path = join(folder, "jwks.json");
+test("keys in a file are read at start, and again when a token names a new one", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "rivulet-keys-"));
+  const path = join(folder.path, "jwks.json");
   const badOption = (error: unknown) => error instanceof RivuletError && error.code === "bad-option";
   await assert.rejects(verifying(path, 0), badOption);
   await writeFile(path, "{}");
@@ -250,10 +249,9 @@ test("keys in a file are read at start, and again when a token names a new one",
   assert.equal(await codeOf(await sign(next)), "granted");
 });
 
-test("a file of keys is taken as people save it, and what is none says why", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "rivulet-keys-"));
-  t.after(() => rm(folder, { recursive: true }));
-  const path = join(folder, "jwks.json");
+test("a file of keys is taken as people save it, and what is none says why", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "rivulet-keys-"));
+  const path = join(folder.path, "jwks.json");
   const issuer = await signer("k");
   const key = JSON.stringify(issuer.jwk);
   const files = [

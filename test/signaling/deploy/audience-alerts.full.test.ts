@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -53,7 +53,7 @@ const CASES: readonly (readonly [string, () => string[], string[]])[] = [
 for (const [name, minutes, firing] of CASES)
   test(name, () => assert.equal(complaints(minutes(), firing), ""));
 
-test("Prometheus accepts the audience's metrics, and every query of the dashboard", (t) => {
+test("Prometheus accepts the audience's metrics, and every query of the dashboard", () => {
   const promtool = (args: string[], input = "") => {
     const { status, stdout, stderr } = spawnSync(program("promtool"), args, { input, encoding: "utf8" });
     assert.equal(status, 0, stdout + stderr);
@@ -64,8 +64,7 @@ test("Prometheus accepts the audience's metrics, and every query of the dashboar
   const rules = panels
     .flatMap(({ targets = [] }) => targets)
     .map(({ expr }, n) => ({ record: `query${n}`, expr: expr.replaceAll("$__rate_interval", "1m") }));
-  const folder = mkdtempSync(join(tmpdir(), "rivulet-dashboard-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, "rules.yml"), JSON.stringify({ groups: [{ name: "dashboard", rules }] }));
-  promtool(["check", "rules", join(folder, "rules.yml")]);
+  using folder = mkdtempDisposableSync(join(tmpdir(), "rivulet-dashboard-"));
+  writeFileSync(join(folder.path, "rules.yml"), JSON.stringify({ groups: [{ name: "dashboard", rules }] }));
+  promtool(["check", "rules", join(folder.path, "rules.yml")]);
 });

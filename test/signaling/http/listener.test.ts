@@ -2,16 +2,14 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { fullTest } from "#test/support/full.ts";
-
-const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+import { root } from "../../../scripts/root.ts";
 
 /** The levels of what a server logs at its start, when it may open so many files. */
 async function levelsWith(t: TestContext, files: number, maxConnections: number): Promise<unknown[]> {
   const command = `ulimit -n ${files}; exec "$0" packages/signaling/dist/cli.js --port 0 --max-connections ${maxConnections}`;
   const child = spawn("sh", ["-c", command, process.execPath], {
-    cwd: ROOT,
+    cwd: root,
     stdio: ["ignore", "pipe", "pipe"],
   });
   t.after(() => child.kill("SIGKILL"));

@@ -5,12 +5,11 @@ import { closeSync, constants, mkdtempSync, openSync, readSync, rmSync, writeSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { logOutput } from "#signaling/monitoring/logger.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
+import { root } from "../../../scripts/root.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const CLI = "packages/signaling/dist/cli.js";
 
 type Pipe = ReturnType<typeof pipe>;
@@ -90,7 +89,7 @@ for (const [name, open] of casesOf(LOGS)) {
   test(`a server with a log ${name} serves, and ends with 0 on a signal`, async (t) => {
     const log = open(pipe(t));
     const args = [CLI, "--port", "0", "--drain-ms", "0", "--log-level", "debug"];
-    const child = spawn(process.execPath, args, { cwd: ROOT, stdio: ["ignore", "pipe", log] });
+    const child = spawn(process.execPath, args, { cwd: root, stdio: ["ignore", "pipe", log] });
     const ended = once(child, "exit");
     t.after(() => child.kill("SIGKILL"));
     assert.ok(child.stdout);
@@ -109,7 +108,7 @@ for (const [name, open] of casesOf(LOGS)) {
 fullTest("a first run in a terminal begins with a plain line, and has no warning", async (t) => {
   const flags = "--port 0 --max-connections 10 --manifest-store-bytes 0 --origin-map http://localhost/=docs";
   const command = `exec "${process.execPath}" ${CLI} ${flags}`;
-  const terminal = spawn("script", ["-qec", command, "/dev/null"], { cwd: ROOT });
+  const terminal = spawn("script", ["-qec", command, "/dev/null"], { cwd: root });
   const ended = once(terminal, "close");
   t.after(async () => {
     terminal.stdin.end("\u0003"); // Ctrl-C

@@ -5,10 +5,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { Writable } from "node:stream";
 import type { TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
 import { runCommandLine } from "#sdk/cli/command-line.ts";
+import { root } from "../../../scripts/root.ts";
 
-const root = fileURLToPath(new URL("../../..", import.meta.url));
 const CLI = "packages/sdk/dist/cli.js";
 
 export interface CliResult {

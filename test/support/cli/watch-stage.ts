@@ -2,13 +2,12 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
 import { SETTLE_MS, SegmentFolder, type SegmentLimits } from "#sdk/cli/watch/segment-folder.ts";
 import { LiveListing } from "#sdk/content/live-listing.ts";
 import { type Manifest, parseManifest } from "#sdk/content/manifest.ts";
 import { plant } from "./run-cli.ts";
 
-const media = fileURLToPath(new URL("../../../demo/public/media/", import.meta.url));
+const media = join(import.meta.dirname, "../../../demo/public/media/");
 
 /** The media segments of the demo. */
 export const segments: readonly Uint8Array[] = readdirSync(media, { recursive: true, encoding: "utf8" })

@@ -1,4 +1,4 @@
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 
 /** The folder with the players' packages. `npm test` installs them for a test that imports this. */
-export const EMBEDDED_PLAYERS = fileURLToPath(new URL("node_modules/", import.meta.url));
+export const EMBEDDED_PLAYERS = join(import.meta.dirname, "node_modules/");

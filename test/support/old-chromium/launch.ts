@@ -5,7 +5,6 @@ import { get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
 import { type Browser, connect } from "puppeteer-core";
 import { WebSocket } from "ws";
 import { CHROMIUM_ARGS } from "../../../scripts/setup/programs.ts";
@@ -13,7 +12,7 @@ import { freePort } from "../free-port.ts";
 import { waitFor } from "../wait-for.ts";
 import { OnePageTransport } from "./one-page-transport.ts";
 
-const WINDOW = fileURLToPath(new URL("window.py", import.meta.url));
+const WINDOW = join(import.meta.dirname, "window.py");
 
 export interface OldChromiumOptions {
   /** Added to the arguments that keep the browser quiet. */

@@ -1,8 +1,7 @@
-import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
 /** `npm test` installs the libraries when a test imports this. */
-const FOLDER = fileURLToPath(new URL(".", import.meta.url));
+const FOLDER = import.meta.dirname;
 
 /** A classic script of this module, which imports the libraries. */
 export async function libraryScript(contents: string): Promise<string> {

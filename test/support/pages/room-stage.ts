@@ -1,4 +1,4 @@
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import type { BrowserContext, Page } from "puppeteer-core";
 import type { MemberId, MemberState, PublicRoom, Room, RoomOptions, RoomStatus } from "#sdk/room/api.ts";
 import { startSignalingServer } from "#signaling/index.ts";
@@ -8,7 +8,7 @@ import { startTestOrigin, type TestOrigin } from "../test-origin.ts";
 import { waitFor } from "../wait-for.ts";
 import { watchedPage } from "./watched-page.ts";
 
-const sdkDir = fileURLToPath(new URL("../../../packages/sdk/dist/", import.meta.url));
+const sdkDir = join(import.meta.dirname, "../../../packages/sdk/dist/");
 
 /** What a page's room has reported, in order. */
 export interface RoomRecord {

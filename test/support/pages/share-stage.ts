@@ -1,4 +1,4 @@
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import type { Browser, BrowserContext, Page } from "puppeteer-core";
 import type { ReceivedShare, SentShare } from "#sdk/share/browser/api.ts";
 import { startSignalingServer } from "#signaling/index.ts";
@@ -6,7 +6,7 @@ import { shareChromium } from "../chromium.ts";
 import { startTestOrigin, type TestOrigin } from "../test-origin.ts";
 import { watchedPage } from "./watched-page.ts";
 
-const sdkDir = fileURLToPath(new URL("../../../packages/sdk/dist/", import.meta.url));
+const sdkDir = join(import.meta.dirname, "../../../packages/sdk/dist/");
 
 /** What a page of the stage has at hand. */
 export interface SharePageGlobals {

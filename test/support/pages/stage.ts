@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { Browser, BrowserContext, Page } from "puppeteer-core";
 import { KIB } from "#sdk/base/bytes.ts";
 import { seededRandom } from "#sdk/base/random.ts";
@@ -12,7 +11,7 @@ import { shareChromium } from "../chromium.ts";
 import { startTestOrigin, type TestOrigin, type TestOriginOptions } from "../test-origin.ts";
 import { watchedPage } from "./watched-page.ts";
 
-const sdkDir = fileURLToPath(new URL("../../../packages/sdk/dist/", import.meta.url));
+const sdkDir = join(import.meta.dirname, "../../../packages/sdk/dist/");
 
 export interface StageOptions {
   /** Of the origin's responses. */

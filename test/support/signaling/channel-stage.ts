@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { Manifest } from "#sdk/content/manifest.ts";
 import { waitFor } from "../wait-for.ts";
 import { mediaPlaylist, pathsOf, stage } from "./manifest-stage.ts";
 
-export const media = fileURLToPath(new URL("../media/", import.meta.url));
+export const media = join(import.meta.dirname, "../media/");
 
 /** Real media, segmented as a packager would: bytes are all that counts here. */
 const film = readFileSync(join(media, "film.mpegts"));

@@ -1,8 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { fileURLToPath } from "node:url";
+import { root } from "../../../scripts/root.ts";
 
-const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const CLI = "packages/signaling/dist/cli.js";
 
 /** A server process as an operator starts it. */
@@ -18,7 +17,7 @@ export class CliProcess {
   /** Resolves when it listens. */
   static async start(...args: string[]): Promise<CliProcess> {
     const child = spawn(process.execPath, [CLI, "--port", "0", ...args], {
-      cwd: ROOT,
+      cwd: root,
       stdio: ["ignore", "pipe", "pipe"],
     });
     let output = "";

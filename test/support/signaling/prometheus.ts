@@ -1,12 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { program } from "../../../scripts/setup/programs.ts";
 import { samplesOf } from "./figures.ts";
 
-const RULES = fileURLToPath(new URL("../../../packages/signaling/deploy/alerts.yml", import.meta.url));
+const RULES = join(import.meta.dirname, "../../../packages/signaling/deploy/alerts.yml");
 const SERVER = 'instance="signal-1:8787",job="rivulet-signal"';
 
 /**
@@ -29,16 +28,12 @@ export function complaints(minutes: readonly (string | undefined)[], firing: rea
     exp_samples: expected,
   };
   const tests = [{ interval: "1m", input_series: series, promql_expr_test: [check] }];
-  const folder = mkdtempSync(join(tmpdir(), "rivulet-alerts-"));
-  try {
-    // JSON is YAML.
-    const path = join(folder, "test.yml");
-    writeFileSync(path, JSON.stringify({ rule_files: [RULES], evaluation_interval: "1m", tests }));
-    const { status, stdout, stderr } = spawnSync(program("promtool"), ["test", "rules", path], {
-      encoding: "utf8",
-    });
-    return status === 0 ? "" : `${stdout}${stderr}`;
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "rivulet-alerts-"));
+  // JSON is YAML.
+  const path = join(folder.path, "test.yml");
+  writeFileSync(path, JSON.stringify({ rule_files: [RULES], evaluation_interval: "1m", tests }));
+  const { status, stdout, stderr } = spawnSync(program("promtool"), ["test", "rules", path], {
+    encoding: "utf8",
+  });
+  return status === 0 ? "" : `${stdout}${stderr}`;
 }

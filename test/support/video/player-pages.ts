@@ -5,7 +5,7 @@ import { build } from "esbuild";
 import { THIRD_PARTY } from "../third-party/packages.ts";
 import type { Engine } from "./engines.ts";
 
-const PAGES = fileURLToPath(new URL("./page/", import.meta.url));
+const PAGES = join(import.meta.dirname, "page/");
 const PACKAGES = fileURLToPath(THIRD_PARTY);
 /** The page's own module. */
 const ENTRIES: Readonly<Record<Engine, string>> = {

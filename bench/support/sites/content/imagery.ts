@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { makeNoise } from "#demo/assets/noise.ts";
@@ -30,18 +30,14 @@ export function paint(seed: number, { width, height }: Size): Uint8Array {
 
 /** One JPEG for each seed. */
 export function jpegs(seeds: readonly number[], size: Size = PHOTO): Buffer[] {
-  const folder = mkdtempSync(join(tmpdir(), "jpegs-"));
-  try {
-    const raw = join(folder, "frames.rgba");
-    for (const seed of seeds) writeFileSync(raw, paint(seed, size), { flag: "a" });
-    runFfmpeg([
-      ...["-f", "rawvideo", "-pix_fmt", "rgba", "-s", `${size.width}x${size.height}`, "-i", raw],
-      ...["-pix_fmt", "yuvj420p", "-q:v", "3", "-bitexact", "-start_number", "0", join(folder, "%d.jpg")],
-    ]);
-    return seeds.map((_, index) => readFileSync(join(folder, `${index}.jpg`)));
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "jpegs-"));
+  const raw = join(folder.path, "frames.rgba");
+  for (const seed of seeds) writeFileSync(raw, paint(seed, size), { flag: "a" });
+  runFfmpeg([
+    ...["-f", "rawvideo", "-pix_fmt", "rgba", "-s", `${size.width}x${size.height}`, "-i", raw],
+    ...["-pix_fmt", "yuvj420p", "-q:v", "3", "-bitexact", "-start_number", "0", join(folder.path, "%d.jpg")],
+  ]);
+  return seeds.map((_, index) => readFileSync(join(folder.path, `${index}.jpg`)));
 }
 
 /** `count` seeds, from `first` on. */

@@ -3,7 +3,6 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import type { TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
 import type { Browser } from "puppeteer-core";
 import type { SegmentQuery } from "#sdk/content/segment-query.ts";
 import type { Viewer } from "../../../support/pages/stage.ts";
@@ -13,7 +12,7 @@ import { waitFor } from "../../../support/wait-for.ts";
 import { openCdnStage } from "./cdn-stage.ts";
 import { type OpenChannel, openClip, START_SECONDS } from "./stepped-channel.ts";
 
-const MODULES = fileURLToPath(new URL("../../../../node_modules/", import.meta.url));
+const MODULES = join(import.meta.dirname, "../../../../node_modules/");
 
 /** Each one's library, and the code that loads `url` through `source` into `video`. They buffer up to the live edge. */
 export const PLAYERS = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
 import type { Browser, Page } from "puppeteer-core";
 import type { MemberId, Room, RoomOptions } from "#sdk/room/api.ts";
 import { FAKE_DEVICES, IN_PARALLEL, launchChromium, WITHOUT_GPU } from "../../../support/chromium.ts";
@@ -35,7 +35,7 @@ export const CHEAP_DEVICES = [
 ];
 
 export async function openCallStage(): Promise<CallStage> {
-  const rooms = await openRoomStage([fileURLToPath(new URL("./call-page.ts", import.meta.url))]);
+  const rooms = await openRoomStage([join(import.meta.dirname, "call-page.ts")]);
   const chromium = await launchChromium({ args: [...IN_PARALLEL, ...CHEAP_DEVICES], networkEnabled: false });
   return {
     rooms,

@@ -1,7 +1,7 @@
 import { createCipheriv } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { startSignalingServer } from "#signaling/index.ts";
@@ -16,7 +16,7 @@ import { mediaFiles, mediaPlaylists } from "../../players/support/player-page-me
 import { HELD } from "./held-requests.ts";
 import { controlled, type PageWindow, text } from "./worker-page.ts";
 
-const distDir = fileURLToPath(new URL("../../../../packages/sdk/dist/", import.meta.url));
+const distDir = join(import.meta.dirname, "../../../../packages/sdk/dist/");
 
 export const SEGMENTS = 16;
 const NAMES = Array.from({ length: SEGMENTS }, (_, number) => `film-${number}.ts`);

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import type { Page, WebWorker } from "puppeteer-core";
 import type { RivuletStats } from "#sdk/entries/index.ts";
 import {
@@ -12,7 +12,7 @@ import {
 import { waitFor } from "../../../support/wait-for.ts";
 import { serviceWorkerWithoutLimits, withoutTimeLimits } from "./time-limits.ts";
 
-const distDir = fileURLToPath(new URL("../../../../packages/sdk/dist/", import.meta.url));
+const distDir = join(import.meta.dirname, "../../../../packages/sdk/dist/");
 
 /** What the script tag leaves, as these tests use it. */
 export interface PageWindow {

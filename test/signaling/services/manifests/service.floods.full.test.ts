@@ -2,18 +2,16 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { Agent, request } from "node:http";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { httpUrl, runningServer } from "#test/support/signaling/running-server.ts";
 import { TestClient } from "#test/support/signaling/test-client.ts";
 import { cdn } from "#test/support/signaling/title-stage.ts";
-
-const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
+import { root } from "../../../../scripts/root.ts";
 
 test("floods of unknown URLs, titles, segments and viewer ids from many addresses fit into a small heap", async () => {
   const flags = ["--max-old-space-size=96", "--conditions=rivulet-source"];
   const args = [...flags, "test/support/signaling/segment-flood.ts"];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT });
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: root });
   const { counts, cacheBytes } = JSON.parse(stdout);
   const { "resource-missing": missing, list, verdict, ...others } = counts;
   assert.ok(list > 0 && verdict > 0 && missing > 0, stdout);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -104,9 +104,8 @@ test("an origin that truncates its response, or is unreachable, has failed", asy
 });
 
 test("an https origin has to have a certificate that is good for its name", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "rivulet-cert-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const [key, cert] = [join(folder, "key.pem"), join(folder, "cert.pem")];
+  using folder = mkdtempDisposableSync(join(tmpdir(), "rivulet-cert-"));
+  const [key, cert] = [join(folder.path, "key.pem"), join(folder.path, "cert.pem")];
   const names = ["-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost"];
   const make = [
     "req",
