@@ -31,7 +31,7 @@ interface TitlePlaylistParts {
 }
 
 /**
- * A model of `video/hashes/service-stream.ts` for VOD. The page has a content of its own. It requests the hashes of what
+ * A model of `video/hashes/held-by-peers.ts`. The page has a content of its own. It requests the hashes of what
  * peers have, and offers what its store has.
  */
 export class TitlePlaylist implements Playlist {
