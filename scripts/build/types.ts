@@ -26,6 +26,7 @@ async function compile(entries: Entries, folder: string) {
       noEmit: false,
       noCheck: true,
       declaration: true,
+      stripInternal: true,
       emitDeclarationOnly: true,
       lib: ["ESNext", "DOM"],
       types: ["node"],

@@ -11,6 +11,7 @@ export const instances = new Set<AppRivulet>();
 
 /** The class of both modules, which differ in their loader. Each instance has an engine of its own. */
 export class AppRivulet extends BaseRivulet {
+  /** @internal Its types would bring all of start-up into the published ones. */
   constructor(loader: AppLoader, options: GivenOptions, environment: Environment | undefined) {
     try {
       refuseOldBrowser();

@@ -23,8 +23,6 @@ export class AppVisit extends Visit {
   declare readonly scripts: AppLoader;
   /** In place of the browser's. */
   readonly environment: Environment | undefined;
-  override readonly fetch: Environment["fetch"] = (input, init) =>
-    (this.environment ?? globalThis).fetch(input, init);
   declare engine: Client | undefined;
   readonly ipfs = this.options.gateways && Promise.resolve(ipfsFetch(this));
   protected readonly waitingSite = undefined;
@@ -40,6 +38,10 @@ export class AppVisit extends Visit {
 
   override get stats(): RivuletStats {
     return this.engine?.stats ?? super.stats;
+  }
+
+  override fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+    return (this.environment ?? globalThis).fetch(input, init);
   }
 
   override async waitFor(url: string, segment: RivuletRequestInit): Promise<boolean> {

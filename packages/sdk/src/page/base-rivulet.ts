@@ -77,6 +77,7 @@ export class BaseRivulet {
   #named: readonly Wish[] = [];
   #error: RivuletError | undefined;
 
+  /** @internal */
   constructor(options: GivenOptions, environment: TabEnvironment) {
     makeProxySafe(this);
     this.#options = options;

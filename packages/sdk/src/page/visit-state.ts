@@ -3,6 +3,7 @@ import type { GivenOptions } from "../client/options.ts";
 import { EarlyMedia } from "../client/quality/early-media.ts";
 import type { QualityReader } from "../client/quality/page-quality.ts";
 import type { Playback, RivuletRequestInit, SegmentDetails } from "../client/segments/playback.ts";
+import type { SegmentHolder } from "../client/segments/segment-copy.ts";
 import { Account } from "../client/stats/account.ts";
 import { type RivuletStats, statsOf } from "../client/stats/statistics.ts";
 import type { WaitingPlugin } from "../client/waiting-plugin.ts";
@@ -10,15 +11,15 @@ import { pageUrl, parseUrl } from "../platform/urls.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 import type { PageParts } from "./awake-page.ts";
 import type { Loader } from "./loader.ts";
-import { HeldSegments } from "./presence/held-segments.ts";
+import { HeldSegments, type Spill } from "./presence/held-segments.ts";
 import type { WaitingPage } from "./presence/waiting-page.ts";
 import type { SiteOptions } from "./script-attributes.ts";
 
 /**
- * What the first script has begun for one instance, and the scripts that it loads continue. `declare` keeps a field without an
- * initial value out of the script.
+ * What the first script has begun for one instance, and the scripts that it loads continue: above all, the segments that it holds
+ * and counts. `declare` keeps a field without an initial value out of the script.
  */
-export class VisitState {
+export class VisitState implements SegmentHolder {
   readonly version: string = VERSION;
   declare readonly scripts: Loader;
   /** With an absolute `manifest`: the page may have another address when that is loaded. */
@@ -44,17 +45,39 @@ export class VisitState {
   declare onHeld: (() => void) | undefined;
   /** The instance's listeners, and its end. */
   declare page: PageParts;
+  hasConsent = false;
   hasPlayer = false;
   /** The engine is loading, or will be after a player's first frame. */
   isWanted = false;
   /** When the engine began to load, by `performance.now()`; 0 before that. */
   wokenAt = 0;
+  #spilling: Promise<Spill> | undefined;
 
   constructor(scripts: Loader, options: GivenOptions, siteOptions: SiteOptions = {}) {
     const manifest = options?.manifest && parseUrl(options.manifest, this.base)?.href;
     this.scripts = scripts;
     this.options = { ...options, ...(manifest && { manifest }) };
     this.siteOptions = siteOptions;
+  }
+
+  fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+    return fetch(input, init);
+  }
+
+  hold(url: string, bytes: Uint8Array, details: SegmentDetails): void {
+    if (!this.hasConsent) return;
+    if (this.isOriginOnly) return this.countSegment(url, bytes.byteLength, details);
+    this.count("too-early", this.held.add(url, bytes, details, this.#spill));
+    this.onHeld?.();
+    for (const plugin of this.plugins) plugin.onHeld?.();
+  }
+
+  spillHeld(): void {
+    this.held.spillAll(this.#spill);
+  }
+
+  bypassed(bytes: number): void {
+    if (this.hasConsent) this.count("not-listed", bytes);
   }
 
   /** For bytes that no manifest was asked about. */
@@ -74,5 +97,15 @@ export class VisitState {
   get stats(): RivuletStats {
     const ofPlugins = this.plugins.map((plugin) => plugin.stats());
     return Object.assign(statsOf(this.account.totals), ...ofPlugins);
+  }
+
+  /** Undefined while no peer could get this page's segments. */
+  get #spill(): Spill | undefined {
+    const { presence, swarms } = this.waiting ?? {};
+    if (!presence?.seeds || !swarms?.title || swarms.isUnlisted) return undefined;
+    return async (segment, body) => {
+      this.#spilling ??= this.scripts.load("spill").then(({ openSpill }) => openSpill(this, swarms));
+      return (await this.#spilling)(segment, body);
+    };
   }
 }

@@ -80,10 +80,10 @@ export class ServiceStream implements StreamHashes {
   }
 
   sizeOf(segment: SegmentAddress): number | undefined {
+    const { names, segments } = this.#hashes;
     // The service hashes a byte range without the rest of its file.
     if (segment.range) return undefined;
-    return this.#hashes.segments.find(this.#hashes.names.listedAs(segment, this.isLive), segment.sequence)
-      ?.sizeBytes;
+    return segments.find(names.listedAs(segment, this.isLive), segment.sequence)?.sizeBytes;
   }
 
   keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
@@ -91,18 +91,19 @@ export class ServiceStream implements StreamHashes {
   }
 
   async #keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
+    const { names, meeting, lists, report, check, stored } = this.#hashes;
     const { url, bytes, offset, playback, headers, isCounted, hashed } = loaded;
     const sizeBytes = hashed?.sizeBytes ?? bytes.byteLength;
     if (this.#isIdle) return "not-listed";
-    if (!this.#hashes.names.mayBeListed(url)) return mustMatch();
+    if (!names.mayBeListed(url)) return mustMatch();
     // From before the player knew that the stream is live: without a sequence number, it could be compared with another round.
     if (this.isLive && playback && playback.live === undefined) return "too-early";
     const segment = this.#loaded(url, rangeAt(offset, sizeBytes), playback);
     const why = this.#hashes.whyNotListed(segment);
-    const { hasCompany } = this.#hashes.meeting;
-    const token = hasCompany ? undefined : this.#hashes.names.suggestRules(url);
-    if (token) void this.#hashes.lists.request("", () => this.#hashes.query({ token }));
-    this.#hashes.report.count(this.#hashes.names.placeOf(segment).folder, "originBytes", sizeBytes);
+    const { hasCompany } = meeting;
+    const token = hasCompany ? undefined : names.suggestRules(url);
+    if (token) void lists.request("", () => this.#hashes.query({ token }));
+    report.count(names.placeOf(segment).folder, "originBytes", sizeBytes);
     const isSmall = sizeBytes <= SMALL_RESOURCE_BYTES;
     if (!isSmall || !this.#isSmall.has(segment.group)) this.#isSmall.set(segment.group, isSmall);
     if (hasCompany && !isCounted && !this.#edge.includes(playback))
@@ -112,13 +113,13 @@ export class ServiceStream implements StreamHashes {
     const { hasher } = this.#parts.sources;
     const hashes = () => (hashing ??= hashed ? fileOf(hashed, hasher) : hashFile(bytes, hasher));
     const lastModified = new Headers(headers).get("last-modified");
-    const isKnown = this.#hashes.stored.index.compare(
+    const isKnown = stored.index.compare(
       segment,
       async () => ({ file: await hashes(), lastModified }),
       loaded.ageMs,
     );
     const own = { segment, hashes, isKnown, headers: storableHeaders(url, loaded) };
-    this.#hashes.check.own.add(own);
+    check.own.add(own);
     // Nobody will want the old segments of a live stream. Counted ones are handed over because a peer has come.
     if (!this.#stream.isLive || hasCompany || isCounted) await this.#seed(own, loaded);
     return why;
@@ -146,18 +147,20 @@ export class ServiceStream implements StreamHashes {
   }
 
   #play(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
-    const { segment, isRestart } = this.#hashes.playhead.play(url, range, playback);
+    const { segments, meeting, playhead } = this.#hashes;
+    const { segment, isRestart } = playhead.play(url, range, playback);
     pageNotes().serviced = { url, playback, isMapped: this.#stream.service.mapped };
-    if (isRestart) this.#hashes.segments.forget();
-    if (segment.isNamed && !this.#hashes.isClosed) this.#hashes.meeting.played(segment.track);
+    if (isRestart) segments.forget();
+    if (segment.isNamed && !this.#hashes.isClosed) meeting.played(segment.track);
     return segment;
   }
 
   /** The player has got a segment, so its user may have the whole track. */
   #loaded(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
-    const segment = this.#hashes.playhead.segmentOf(url, range, playback);
+    const { playhead } = this.#hashes;
+    const segment = playhead.segmentOf(url, range, playback);
     // It was requested before Rivulet ran.
-    if (!this.#hashes.playhead.hasPlayed(segment)) this.#play(url, range, playback);
+    if (!playhead.hasPlayed(segment)) this.#play(url, range, playback);
     this.#offerEarlier(segment);
     return segment;
   }
@@ -167,6 +170,7 @@ export class ServiceStream implements StreamHashes {
     wait: HashesWait,
     reuse: Reuse | undefined,
   ): Promise<Response | undefined> {
+    const { names, segments, check, stored } = this.#hashes;
     const { url } = wait.request;
     const { range } = segment;
     this.#hashes.withOpen((open) => notePlayed(this.#parts, open));
@@ -174,24 +178,24 @@ export class ServiceStream implements StreamHashes {
     const { file, isReused } = await this.#hashesOf(segment, wait, reuse);
     if (!file || this.#isIdle) return undefined;
     // The download budget counts what the service's hashes have saved.
-    const folder = isReused ? undefined : this.#hashes.names.placeOf(segment).folder;
+    const folder = isReused ? undefined : names.placeOf(segment).folder;
     const onLoaded = (isWhole: boolean) => {
       if (this.#hashes.isClosed) return;
       const received = {
         file,
-        headers: this.#hashes.check.passed.headers(segment),
+        headers: check.passed.headers(segment),
         responseUrl: isWhole ? url : undefined,
         hasBytes: true,
       };
       this.#search.loaded(segment.group, this.#hashes.nameOf(segment), file);
-      if (!isReused) this.#hashes.stored.keep(segment, received).catch(() => undefined);
+      if (!isReused) stored.keep(segment, received).catch(() => undefined);
       this.#offerEarlier(segment);
     };
     this.#hashes.offer(segment, true);
     const request = { ...wait.request, url: segmentUrl(url, range), range: null };
     // The engine has yet to find the pieces of a stored segment.
     if (reuse) request.isStoreOnly = false;
-    const response = await this.#hashes.segments.respond({ file, folder, onLoaded }, request);
+    const response = await segments.respond({ file, folder, onLoaded }, request);
     return response && range ? asRange(response, url, range) : response;
   }
 
@@ -230,21 +234,22 @@ export class ServiceStream implements StreamHashes {
     own: OwnSegment,
     { url, bytes, isCounted, hashed, ageMs, playback }: LoadedSegment,
   ): Promise<void> {
+    const { names, segments, meeting, report, stored } = this.#hashes;
     const { segment, headers } = own;
     await this.#hashes.compare();
     const seeds = maySeed(this.#parts);
     // A viewer who only downloads indexes it too, as evidence for what peers send after it.
     if (this.#hashes.isClosed || (!seeds && (this.#stream.isLive || !this.#parts.policy.connects))) return;
     const file = await own.hashes();
-    this.#hashes.report.got(await asChecked(own));
+    report.got(await asChecked(own));
     const { playlist } = this.#stream;
-    pageNotes().opening = { playlist, title: this.#hashes.names.ownTitle, first: this.#hashes.report.first };
-    if (seeds && !hashed) await this.#hashes.segments.seed(keyOfSegment(segment), file, bytes);
+    pageNotes().opening = { playlist, title: names.ownTitle, first: report.first };
+    if (seeds && !hashed) await segments.seed(keyOfSegment(segment), file, bytes);
     if (this.#hashes.isClosed) return;
     this.#search.loaded(segment.group, this.#hashes.nameOf(segment), file);
     const source = this.#sourceFor(playback);
     if (!isCounted) source.hashed?.(segment, playback);
-    const isOnDisk = await this.#hashes.stored.keep(segment, {
+    const isOnDisk = await stored.keep(segment, {
       file,
       headers,
       lastModified: headers?.get("last-modified"),
@@ -254,17 +259,17 @@ export class ServiceStream implements StreamHashes {
     });
     if (!seeds || (hashed && !isOnDisk)) return;
     this.#hashes.offer(segment, false);
-    if (!this.#hashes.meeting.hasCompany || !this.#hashes.report.hasNews) return;
+    if (!meeting.hasCompany || !report.hasNews) return;
     if (isCounted) this.#hashes.sendOffersSoon();
     else source.seeded(segment);
   }
 
   #offerEarlier(segment: PlayedSegment): void {
-    this.#hashes.stored.offerTrack(segment).then(
+    const { meeting, report, stored } = this.#hashes;
+    stored.offerTrack(segment).then(
       (places) => {
-        for (const place of places) this.#hashes.report.offers(place);
-        if (places.length > 0 && this.#hashes.meeting.hasCompany && !this.#hashes.isClosed)
-          this.#hashes.sendOffers();
+        for (const place of places) report.offers(place);
+        if (places.length > 0 && meeting.hasCompany && !this.#hashes.isClosed) this.#hashes.sendOffers();
       },
       () => undefined,
     );
@@ -276,7 +281,7 @@ export class ServiceStream implements StreamHashes {
     wait: HashesWait,
     mayBeStored: boolean,
   ): Promise<FileHashes | undefined> {
-    const meeting = this.#hashes.meeting;
+    const { meeting } = this.#hashes;
     if (mayBeStored) wait.allowRevalidation();
     else await meeting.wait(wait);
     const mayComeFromPeers = meeting.hasCompany && !wait.request.isStoreOnly;
