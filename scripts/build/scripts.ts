@@ -31,9 +31,9 @@ export const EXTENSIONS = {
 const ON_DEMAND = {
   advice: "page/advice/index.ts",
   beacon: "entries/beacon-script.ts",
-  diagnosis: "page/diagnosis.ts",
+  diagnosis: "page/diagnosis/index.ts",
   spill: "page/presence/spill.ts",
-  "waiting-reports": "client/stats/waiting-reports.ts",
+  "waiting-reports": "plugins/reports/waiting-reports.ts",
   watched: "video/watched/index.ts",
   site: "entries/site-script.ts",
   viewer: "entries/viewer-script.ts",

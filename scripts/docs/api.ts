@@ -38,7 +38,7 @@ export function apiPages(): Record<string, string[]> {
   return {
     stats: [
       "# Stats and fallback reasons",
-      ...described([...take(main, STATS), ...take(`${SDK}/page/beacon.ts`, ["BeaconBody"])]),
+      ...described([...take(main, STATS), ...take(`${SDK}/page/tag/beacon.ts`, ["BeaconBody"])]),
       "## Fallback reasons",
       "The keys of `stats.originReasons`. Each byte from the origin has one.",
       ...Object.entries(REASON_TEXTS).map(([reason, { why, advice }]) =>
@@ -50,7 +50,7 @@ export function apiPages(): Record<string, string[]> {
       "# Script API",
       "`rivulet.js` sets `window.Rivulet`, a `RivuletGlobal`. `rivulet-hls.js`, `rivulet-room.js` and `rivulet-call.js` set `rivuletHls`, `RivuletRoom` and `RivuletCall`, with the functions of their modules. `rivulet-panel.js` exports `openPanel`. Other scripts' exports are internal.",
       ...inFull([
-        ...take(`${SDK}/page/global.ts`, ["RivuletGlobal"]),
+        ...take(`${SDK}/page/tag/global.ts`, ["RivuletGlobal"]),
         ...take(`${SDK}/panel/index.ts`).filter(([name]) => name !== "version"),
       ]),
     ],

@@ -1,4 +1,4 @@
-import type { PageLinks } from "#sdk/client/next-page/wishes.ts";
+import type { PageLinks } from "#sdk/client/prefetch-hints.ts";
 import { watchLinks } from "#sdk/site/link-watcher.ts";
 import { waitFor } from "../support/wait-for.ts";
 import { describe, it } from "./mocha.ts";

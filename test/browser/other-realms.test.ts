@@ -1,5 +1,5 @@
 import { plainGet } from "#sdk/client/http.ts";
-import { withNamed } from "#sdk/client/next-page/wishes.ts";
+import { withNamed } from "#sdk/client/prefetch-hints.ts";
 import { readProblem } from "#sdk/share/browser/disk-errors.ts";
 import { droppedFiles, selectFiles } from "#sdk/share/browser/selected-files.ts";
 import { lazySource } from "#sdk/video/players/lazy-source.ts";

@@ -14,7 +14,7 @@ async function compressed(entry: string): Promise<number> {
 
 for (const [what, entry, most] of [
   ["the panel is at most 10,900 bytes", "panel/index.ts", 10_900],
-  ["the beacon is at most 1,250 bytes", "page/beacon.ts", 1_250],
+  ["the beacon is at most 1,250 bytes", "page/tag/beacon.ts", 1_250],
 ] as const)
   test(`${what}, compressed`, async (t) => {
     const bytes = await compressed(entry);

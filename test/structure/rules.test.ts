@@ -87,10 +87,21 @@ test("a feature that imports the front door points upward", () => {
   assertOne(broken, /from video to entries/);
 });
 
+test("client/ and page/ have an order within", () => {
+  for (const [from, to] of [
+    ["client/manifest", "client/session"],
+    ["page/presence", "page/visit"],
+  ] as const) {
+    const broken = check({ [`sdk/${from}/a.ts`]: `import "../../${to}/b.ts";\n`, [`sdk/${to}/b.ts`]: "\n" });
+    assertOne(broken, /imports upward, from (manifest to session|presence to visit)/);
+  }
+  assertOne(check({ "sdk/client/new.ts": "\n" }), /on no floor/);
+});
+
 test("folders on one floor that import each other are found", () => {
   for (const [from, to] of [
     ["room", "runtime"],
-    ["share", "client"],
+    ["share", "client/session"],
     ["video", "site"],
   ]) {
     const broken = check({ [`sdk/${from}/a.ts`]: `import "../${to}/b.ts";\n`, [`sdk/${to}/b.ts`]: "\n" });

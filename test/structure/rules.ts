@@ -15,10 +15,51 @@ const SDK_FLOORS: Floors = [
   ["platform"],
   ["runtime", "room"],
   ["client", "share"],
-  ["page", "ipfs", "serverless"],
+  ["segments", "bodies"],
+  ["page", "plugins", "ipfs", "serverless"],
   ["video", "site", "panel"],
   ["cli"],
   ["entries"],
+];
+const CLIENT_FLOORS: Floors = [
+  [
+    "options.ts",
+    "playback.ts",
+    "prefetch-hints.ts",
+    "page-storage.ts",
+    "url-prefix.ts",
+    "debug-log.ts",
+    "quality",
+  ],
+  ["deadlines.ts", "may-store.ts", "unreachable.ts", "bandwidth", "cpu", "engine-worker"],
+  ["http.ts", "option-checks.ts", "setup-wait.ts"],
+  ["manifest", "admission"],
+  ["stats", "extension.ts"],
+  ["response.ts", "events.ts", "policy"],
+  ["media", "environment.ts", "waiting-plugin.ts"],
+  ["page-notes.ts"],
+  ["validation"],
+  ["responses"],
+  ["session"],
+  ["client.ts"],
+];
+const PAGE_FLOORS: Floors = [
+  [
+    "awake-page.ts",
+    "blocking-cause.ts",
+    "file-page.ts",
+    "first-frames.ts",
+    "large-loads.ts",
+    "manifest-outline.ts",
+    "panel-key.ts",
+    "plain-options.ts",
+    "script-attributes.ts",
+    "site-tabs.ts",
+  ],
+  ["base-rivulet.ts", "presence", "tabs"],
+  ["advice", "diagnosis", "stand-in.ts", "stored-segments.ts"],
+  ["visit"],
+  ["app", "tag"],
 ];
 const SIGNALING_FLOORS: Floors = [
   ["json", "files", "maps.ts"],
@@ -35,7 +76,6 @@ const SIGNALING_FLOORS: Floors = [
   ["index.ts"],
   ["cli.ts"],
 ];
-const MANIFEST_SERVICE = `${SIGNALING}services/manifests/`;
 const MANIFEST_SERVICE_FLOORS: Floors = [
   ["common"],
   ["origin"],
@@ -46,6 +86,14 @@ const MANIFEST_SERVICE_FLOORS: Floors = [
   ["manifests"],
   ["assembly.ts", "response.ts", "service-info.ts"],
   ["service.ts"],
+];
+/** The folders that have an order, the inner ones first. */
+const ORDERS: readonly (readonly [root: string, floors: Floors])[] = [
+  [`${SDK}client/`, CLIENT_FLOORS],
+  [`${SDK}page/`, PAGE_FLOORS],
+  [`${SIGNALING}services/manifests/`, MANIFEST_SERVICE_FLOORS],
+  [SDK, SDK_FLOORS],
+  [SIGNALING, SIGNALING_FLOORS],
 ];
 /** Up to here nothing knows a browser, Node, a clock or a package. */
 const LAST_PURE = SDK_FLOORS.findIndex(([folder]) => folder === "overlay");
@@ -78,11 +126,8 @@ interface Place {
 
 /** Where a file stands among the floors that it has in common with `other`; undefined for one that is on none. */
 function placeOf(path: string, other = ""): Place | undefined {
-  const [root, floors] = [path, other].every((one) => one.startsWith(MANIFEST_SERVICE))
-    ? [MANIFEST_SERVICE, MANIFEST_SERVICE_FLOORS]
-    : path.startsWith(SDK)
-      ? [SDK, SDK_FLOORS]
-      : [SIGNALING, SIGNALING_FLOORS];
+  const own = ORDERS.filter(([root]) => path.startsWith(root));
+  const [root = "", floors = []] = own.find(([root]) => other.startsWith(root)) ?? own.at(-1) ?? [];
   const inside = path.slice(root.length);
   const name = floors.flat().find((each) => inside === each || inside.startsWith(`${each}/`));
   if (name === undefined) return undefined;

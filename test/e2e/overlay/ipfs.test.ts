@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Page } from "puppeteer-core";
-import type { RivuletGlobal } from "#sdk/page/global.ts";
+import type { RivuletGlobal } from "#sdk/page/tag/global.ts";
 import { plant, runCli, startCli } from "../../support/cli/run-cli.ts";
 import { bytesOf } from "../../support/client/sample.ts";
 import { isFull } from "../../support/full.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import type { RivuletRequestInit } from "#sdk/client/segments/playback.ts";
+import type { RivuletRequestInit } from "#sdk/client/playback.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { fullTest } from "#test/support/full.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";

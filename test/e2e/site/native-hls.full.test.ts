@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, it } from "node:test";
-import { MAX_SEGMENTS } from "#sdk/client/segments/segment-predictor.ts";
+import { MAX_SEGMENTS } from "#sdk/client/media/segment-predictor.ts";
 import { holdResponses } from "../../support/hold-responses.ts";
 import type { TestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { lastByteRange } from "#sdk/client/bodies/hidden-range.ts";
+import { lastByteRange } from "#sdk/client/validation/hidden-range.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { keepRunning, visit } from "#test/install/support/running.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";

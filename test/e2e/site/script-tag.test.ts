@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { deflateSync } from "node:zlib";
-import type { BeaconBody } from "#sdk/page/beacon.ts";
+import type { BeaconBody } from "#sdk/page/tag/beacon.ts";
 import { besideEngine } from "#test/support/pages/beside-engine.ts";
 import { casesOf, fullTest } from "../../support/full.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";

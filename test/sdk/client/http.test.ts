@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { plainGet } from "#sdk/client/http.ts";
-import type { RivuletRequestInit } from "#sdk/client/segments/playback.ts";
+import type { RivuletRequestInit } from "#sdk/client/playback.ts";
 
 const PAGE = "https://site.example/shop/page.html";
 const URL_A = "https://site.example/shop/a.bin";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import { parseContentId } from "#sdk/base/ids.ts";
-import { MAX_MANIFESTS } from "#sdk/client/manifest/manifests.ts";
+import { MAX_MANIFESTS } from "#sdk/client/session/manifests.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { type ManifestPart, partPath } from "#sdk/content/manifest-parts.ts";
 import { memoryStorage } from "#test/support/client/memory-storage.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import type { Environment } from "#sdk/client/environment.ts";
-import { Session } from "#sdk/client/session.ts";
+import { Session } from "#sdk/client/session/session.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { deferred, settled } from "../../support/client/sample.ts";
 import { bytesIn, VIDEO } from "../../support/client/site.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import type { CheckedOptions } from "#sdk/client/options.ts";
-import type { RivuletRequestInit } from "#sdk/client/segments/playback.ts";
+import type { RivuletRequestInit } from "#sdk/client/playback.ts";
 import { browserConditions, type ConditionPolicy } from "#sdk/platform/conditions.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { waitFor } from "#test/support/wait-for.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Playback } from "#sdk/client/segments/playback.ts";
+import type { Playback } from "#sdk/client/playback.ts";
 import { afterSetup, setupWaitMs, waitForSetup } from "#sdk/client/setup-wait.ts";
 
 test("the steps of the start share one limit, also after a message to another tab", async () => {

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { segmentUrl } from "#sdk/client/media/byte-ranges.ts";
+import { PlayedTrack } from "#sdk/client/media/playing.ts";
+import { readWatchList } from "#sdk/client/media/watch-list.ts";
 import type { CheckedOptions } from "#sdk/client/options.ts";
-import { segmentUrl } from "#sdk/client/segments/byte-ranges.ts";
-import { PlayedTrack } from "#sdk/client/segments/playing.ts";
-import { readWatchList } from "#sdk/client/segments/stored/watch-list.ts";
-import { StreamNames } from "#sdk/client/segments/stream-names.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { streamSwarmId } from "#sdk/content/stream-swarms.ts";
 import { PageSwarms } from "#sdk/page/presence/page-swarms.ts";
 import { sha256 } from "#sdk/platform/crypto.ts";
+import { StreamNames } from "#sdk/segments/stream-names.ts";
 import { Playhead } from "#sdk/video/hashes/playhead.ts";
 import type { Access } from "#sdk/video/watched/access.ts";
 import { TitleRecorder } from "#sdk/video/watched/recorder.ts";

@@ -1,7 +1,7 @@
 import { MIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
 import { DEFAULTS } from "#sdk/client/options.ts";
-import { UNPACED_UPLINK } from "#sdk/client/session.ts";
+import { UNPACED_UPLINK } from "#sdk/client/session/session.ts";
 import { MBIT } from "../scenarios.ts";
 import type { SimHost } from "../sim-host.ts";
 import type { OriginOptions } from "../sim-origin.ts";

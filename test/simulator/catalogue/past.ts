@@ -1,5 +1,5 @@
 import { second } from "#sdk/base/time.ts";
-import { MAX_WATCHED_TITLES } from "#sdk/client/segments/stored/watch-list.ts";
+import { MAX_WATCHED_TITLES } from "#sdk/client/media/watch-list.ts";
 import { WANTED_SOURCES } from "#sdk/engine/handlers/sources.ts";
 import { renditionOf } from "../audience/offload-bound.ts";
 import type { Viewer } from "../audience/viewers.ts";

@@ -1,4 +1,4 @@
-import { MAX_SEGMENTS } from "#sdk/client/segments/segment-predictor.ts";
+import { MAX_SEGMENTS } from "#sdk/client/media/segment-predictor.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { CAUSES } from "../audience/origin-bytes.ts";
 import { UplinkLoads } from "../audience/uplink-loads.ts";

@@ -1,5 +1,5 @@
 import type { ContentId } from "#sdk/base/ids.ts";
-import { PlayedTrack } from "#sdk/client/segments/playing.ts";
+import { PlayedTrack } from "#sdk/client/media/playing.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { syncSha256 } from "#sdk/platform/sync-sha256.ts";
 import type { Playing } from "#sdk/protocol/signaling/announce.ts";

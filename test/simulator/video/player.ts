@@ -1,9 +1,9 @@
 import { minute, second } from "#sdk/base/time.ts";
 import { engineBufferMs, engineLoadMs, LAZY_START_MS, later } from "#sdk/client/deadlines.ts";
-import type { Playback } from "#sdk/client/segments/playback.ts";
-import { PlayedTrack } from "#sdk/client/segments/playing.ts";
-import { SegmentHistory } from "#sdk/client/segments/segment-history.ts";
-import { type Predictor, SegmentPredictor } from "#sdk/client/segments/segment-predictor.ts";
+import { PlayedTrack } from "#sdk/client/media/playing.ts";
+import { SegmentHistory } from "#sdk/client/media/segment-history.ts";
+import { type Predictor, SegmentPredictor } from "#sdk/client/media/segment-predictor.ts";
+import type { Playback } from "#sdk/client/playback.ts";
 import { setupWaitMs } from "#sdk/client/setup-wait.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { segmentLateMs } from "#sdk/engine/transfer/segment-deadline.ts";

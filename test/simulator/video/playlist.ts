@@ -1,6 +1,6 @@
 import type { ContentId } from "#sdk/base/ids.ts";
 import { second } from "#sdk/base/time.ts";
-import type { Predictor } from "#sdk/client/segments/segment-predictor.ts";
+import type { Predictor } from "#sdk/client/media/segment-predictor.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { contentNo, type SimContent, simSegment } from "../sim-content.ts";

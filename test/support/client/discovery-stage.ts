@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Hooks } from "#sdk/client/plugin.ts";
+import type { Hooks } from "#sdk/client/session/plugin.ts";
 import type { Tracker, TrackerEvents } from "#sdk/engine/ports.ts";
 import { Discovery, type TrackerListener } from "#sdk/platform/tracker/discovery.ts";
 

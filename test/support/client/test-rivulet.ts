@@ -4,8 +4,8 @@ import type { ClientEnvironment, Environment } from "#sdk/client/environment.ts"
 import type { GivenOptions } from "#sdk/client/options.ts";
 import * as core from "#sdk/entries/core-script.ts";
 import { loader } from "#sdk/entries/whole-loader.ts";
-import { AppRivulet } from "#sdk/page/app-rivulet.ts";
-import type { Loader } from "#sdk/page/loader.ts";
+import { AppRivulet } from "#sdk/page/app/app-rivulet.ts";
+import type { Loader } from "#sdk/page/visit/loader.ts";
 
 /** `extension` replaces the loading of extensions. */
 export type TestEnvironment = Environment & Partial<Pick<ClientEnvironment, "extension">>;

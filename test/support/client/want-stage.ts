@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { WantStream } from "#sdk/client/responses/response.ts";
+import { WantStream } from "#sdk/client/response.ts";
 import type { Input, WantId } from "#sdk/engine/io.ts";
 import { bytesOf, manifestIndexOf, PIECE_BYTES } from "./sample.ts";
 

@@ -1,5 +1,5 @@
 import { after, before, type TestContext } from "node:test";
-import type { Line, RivuletRequestInit } from "#sdk/client/segments/playback.ts";
+import type { Line, RivuletRequestInit } from "#sdk/client/playback.ts";
 import type { SegmentSource } from "#sdk/video/players/segment-source.ts";
 
 /** One request to a Rivulet. The test sends its response part by part. */

@@ -3,10 +3,10 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import type { Client } from "#sdk/client/client.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
-import type { Wishes } from "#sdk/client/next-page/wishes.ts";
+import type { RivuletRequestInit } from "#sdk/client/playback.ts";
+import type { Wishes } from "#sdk/client/prefetch-hints.ts";
 import { addQuality, NO_QUALITY, type QualityStats } from "#sdk/client/quality/quality-stats.ts";
-import { planResponse, respond, unsatisfiable } from "#sdk/client/responses/response.ts";
-import type { RivuletRequestInit } from "#sdk/client/segments/playback.ts";
+import { planResponse, respond, unsatisfiable } from "#sdk/client/response.ts";
 import { NO_STATS } from "#sdk/client/stats/statistics.ts";
 import { keyOf } from "#sdk/platform/urls.ts";
 

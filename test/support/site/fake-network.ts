@@ -1,5 +1,5 @@
 import type { TestContext } from "node:test";
-import { readRange } from "#sdk/client/responses/response.ts";
+import { readRange } from "#sdk/client/response.ts";
 
 /** A request that reached the network. */
 export interface NetworkRequest {

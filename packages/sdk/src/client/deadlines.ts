@@ -2,7 +2,7 @@ import { MIB } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
 import type { Deadline } from "../engine/io.ts";
 import type { RivuletOptions } from "./options.ts";
-import type { Playback } from "./segments/playback.ts";
+import type { Playback } from "./playback.ts";
 
 /*
  * How long a request may wait for peers, whoever makes it: a script tag, a module or a player. First it may wait for

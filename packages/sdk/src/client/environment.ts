@@ -19,13 +19,13 @@ import type { prepareEngine } from "./engine-worker/local-engine.ts";
 import type { OpenStore } from "./engine-worker/messages.ts";
 import { type StartedWorker, startWorker } from "./engine-worker/start-worker.ts";
 import type { LoadExtension } from "./extension.ts";
-import type { PrefetchSite } from "./next-page/wishes.ts";
 import type { CheckedOptions } from "./options.ts";
 import { type PageStorage, pageStorage } from "./page-storage.ts";
 import type { CohortAssignment } from "./policy/cohort.ts";
+import type { PrefetchSite } from "./prefetch-hints.ts";
 import type { QualityReader } from "./quality/page-quality.ts";
-import { storedUnreachable, type Unreachable } from "./reachability/unreachable.ts";
 import type { Account } from "./stats/account.ts";
+import { storedUnreachable, type Unreachable } from "./unreachable.ts";
 
 /** What `Rivulet` needs from its page, and the adapter for each port of the engine. Tests give their own. */
 export interface Environment {

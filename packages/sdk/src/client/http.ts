@@ -3,7 +3,7 @@ import { isInstance } from "../base/realms.ts";
 import { isPersonalHeader } from "../platform/origin/personal.ts";
 import { resolveUrl } from "../platform/urls.ts";
 import type { FileRates } from "./deadlines.ts";
-import type { Playback, RivuletRequestInit } from "./segments/playback.ts";
+import type { Playback, RivuletRequestInit } from "./playback.ts";
 
 /**
  * `page`: `fetch`, which also accepts the origin's own response: its headers, an error, or a file that is not the

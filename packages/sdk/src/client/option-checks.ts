@@ -12,8 +12,8 @@ import {
   oneOf,
 } from "../platform/option-rules.ts";
 import { storeLimits } from "../platform/store/limits.ts";
+import { mayStore } from "./may-store.ts";
 import { type CheckedOptions, DEFAULTS, type GivenOptions, type RivuletOptions } from "./options.ts";
-import { mayStore } from "./policy/may-store.ts";
 import { URL_PREFIX } from "./url-prefix.ts";
 
 /**

@@ -2,8 +2,8 @@ import type { SegmentQuery } from "../content/segment-query.ts";
 import { pageShared } from "../platform/page-shared.ts";
 import type { Advice, CauseName } from "../protocol/advice/causes.ts";
 import type { Bypass } from "../protocol/advice/file-advice.ts";
-import { playlistOrFolder } from "./segments/canonical-names.ts";
-import type { RivuletRequestInit } from "./segments/playback.ts";
+import { playlistOrFolder } from "./media/canonical-names.ts";
+import type { RivuletRequestInit } from "./playback.ts";
 
 /** What a page's scripts tell each other about why it may save nothing. */
 export interface PageNotes {

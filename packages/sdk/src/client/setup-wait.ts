@@ -1,7 +1,7 @@
 import { second } from "../base/time.ts";
 import { abortable, within } from "../platform/timers.ts";
 import { later } from "./deadlines.ts";
-import type { Playback } from "./segments/playback.ts";
+import type { Playback } from "./playback.ts";
 
 /*
  * A segment may have to wait for scripts, a leader tab, the engine, a manifest and its hashes. It gets one time limit for all

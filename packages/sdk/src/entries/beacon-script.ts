@@ -1,7 +1,7 @@
 // `rivulet-beacon.js`, for pages with `data-beacon`.
 
-import { type Beacon, type BeaconSource, startBeacon } from "../page/beacon.ts";
 import type { SiteOptions } from "../page/script-attributes.ts";
+import { type Beacon, type BeaconSource, startBeacon } from "../page/tag/beacon.ts";
 import { hasOtherLoader, type Versioned } from "../platform/other-release.ts";
 
 export { VERSION as version } from "../base/version.ts";

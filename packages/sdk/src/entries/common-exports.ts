@@ -2,17 +2,12 @@
 
 export { type ErrorCode, RivuletError } from "../base/errors.ts";
 export type { RivuletEvents } from "../client/events.ts";
-export type { RivuletState } from "../client/lifecycle.ts";
-export type { PrefetchUrls } from "../client/next-page/wishes.ts";
 export {
   DEFAULTS,
   type RivuletOptions,
   type SearchOptions,
   type ServerlessOptions,
 } from "../client/options.ts";
-export type { Sharing, SharingPolicy } from "../client/policy/sharing.ts";
-export type { PlayerState } from "../client/quality/measured-media.ts";
-export type { QualityStats } from "../client/quality/quality-stats.ts";
 export type {
   Line,
   Playback,
@@ -20,7 +15,12 @@ export type {
   SegmentDetails,
   SegmentTiming,
   SentRequest,
-} from "../client/segments/playback.ts";
+} from "../client/playback.ts";
+export type { Sharing, SharingPolicy } from "../client/policy/sharing.ts";
+export type { PrefetchUrls } from "../client/prefetch-hints.ts";
+export type { PlayerState } from "../client/quality/measured-media.ts";
+export type { QualityStats } from "../client/quality/quality-stats.ts";
+export type { RivuletState } from "../client/session/lifecycle.ts";
 export type {
   BytesBySource,
   PeerStats,

@@ -10,7 +10,7 @@
 
 import type { Environment } from "../client/environment.ts";
 import type { GivenOptions } from "../client/options.ts";
-import { AppRivulet, destroyInstances, instances } from "../page/app-rivulet.ts";
+import { AppRivulet, destroyInstances, instances } from "../page/app/app-rivulet.ts";
 import { isOldBrowser } from "../platform/guard.ts";
 import { forget as deleteStored } from "../site/forget.ts";
 import { togglePanel } from "./panel-script.ts";

@@ -8,11 +8,11 @@
 import { RivuletError } from "../base/errors.ts";
 import type { Environment } from "../client/environment.ts";
 import type { GivenOptions } from "../client/options.ts";
-import { AppRivulet, destroyInstances, instances } from "../page/app-rivulet.ts";
-import type { AppLoader } from "../page/app-visit.ts";
+import { AppRivulet, destroyInstances, instances } from "../page/app/app-rivulet.ts";
+import type { AppLoader } from "../page/app/app-visit.ts";
 import { fileAdvice } from "../page/file-page.ts";
-import type { Modules } from "../page/loader.ts";
 import { onPanelKey } from "../page/panel-key.ts";
+import type { Modules } from "../page/visit/loader.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { isOldBrowser } from "../platform/guard.ts";
 import { parseUrl } from "../platform/urls.ts";
@@ -26,8 +26,8 @@ const IMPORTS: { readonly [Name in keyof Modules]: () => Promise<Modules[Name]> 
   spill: () => import("../page/presence/spill.ts"),
   stored: () => import("../page/stored-segments.ts"),
   advice: () => import("../page/advice/index.ts"),
-  diagnosis: () => import("../page/diagnosis.ts"),
-  "waiting-reports": () => import("../client/stats/waiting-reports.ts"),
+  diagnosis: () => import("../page/diagnosis/index.ts"),
+  "waiting-reports": () => import("../plugins/reports/waiting-reports.ts"),
   watched: () => import("../video/watched/index.ts"),
   chain: () => import("../video/chain/index.ts"),
   ipfs: () => import("../ipfs/index.ts"),

@@ -1,13 +1,13 @@
 // The plugins of every core.
 
-export { admission } from "../client/admission/plugin.ts";
-export { cpu } from "../client/cpu/plugin.ts";
-export { debug } from "../client/debug/plugin.ts";
-export { policy } from "../client/policy/plugin.ts";
-export { nat } from "../client/reachability/nat-plugin.ts";
-export { reachability } from "../client/reachability/plugin.ts";
-export { reasons } from "../client/stats/reasons-plugin.ts";
-export { reports } from "../client/stats/reports-plugin.ts";
+export { admission } from "../plugins/admission/plugin.ts";
+export { cpu } from "../plugins/cpu.ts";
+export { debug } from "../plugins/debug.ts";
+export { policy } from "../plugins/policy/plugin.ts";
+export { nat } from "../plugins/reachability/nat-plugin.ts";
+export { reachability } from "../plugins/reachability/plugin.ts";
+export { reasons } from "../plugins/reports/reasons-plugin.ts";
+export { reports } from "../plugins/reports/reports-plugin.ts";
 export { overlay } from "../serverless/plugin.ts";
 export { hints } from "../site/hints.ts";
 export { prefetch } from "../site/prefetch/index.ts";

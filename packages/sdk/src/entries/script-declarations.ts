@@ -1,5 +1,5 @@
 // The types of `@rivulet/sdk/rivulet.js`. tsconfig.json leaves this file out, so that no source can rely on the global.
-import type { RivuletGlobal } from "../page/global.ts";
+import type { RivuletGlobal } from "../page/tag/global.ts";
 
 export type { RivuletGlobal };
 

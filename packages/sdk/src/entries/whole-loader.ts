@@ -3,13 +3,13 @@
 import { RivuletError } from "../base/errors.ts";
 import { prepareEngine } from "../client/engine-worker/local-engine.ts";
 import { MESSAGES_VERSION } from "../client/engine-worker/messages.ts";
-import * as reports from "../client/stats/waiting-reports.ts";
 import * as ipfs from "../ipfs/index.ts";
 import * as advice from "../page/advice/index.ts";
-import type { AppLoader } from "../page/app-visit.ts";
-import * as diagnosis from "../page/diagnosis.ts";
-import type { Modules } from "../page/loader.ts";
-import * as app from "../page/own-engine.ts";
+import type { AppLoader } from "../page/app/app-visit.ts";
+import * as app from "../page/app/own-engine.ts";
+import * as diagnosis from "../page/diagnosis/index.ts";
+import type { Modules } from "../page/visit/loader.ts";
+import * as reports from "../plugins/reports/waiting-reports.ts";
 import * as network from "../serverless/index.ts";
 import * as chain from "../video/chain/index.ts";
 import * as watched from "../video/watched/index.ts";

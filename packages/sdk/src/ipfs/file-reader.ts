@@ -1,4 +1,4 @@
-import type { ByteRange } from "../client/responses/response.ts";
+import type { ByteRange } from "../client/response.ts";
 import { type FileNode, type FilePart, type LoadNode, loadPart } from "./unixfs.ts";
 
 /** Each block is a request of its own, so the next ones are prefetched. */

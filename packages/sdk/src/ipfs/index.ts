@@ -5,7 +5,7 @@ import { mediaTypeOf } from "../base/http.ts";
 import { isInstance } from "../base/realms.ts";
 import type { IpfsAccess } from "../client/extension.ts";
 import type { ManifestIndex } from "../client/manifest/manifest-index.ts";
-import { type ByteRange, planResponse, respond, unsatisfiable } from "../client/responses/response.ts";
+import { type ByteRange, planResponse, respond, unsatisfiable } from "../client/response.ts";
 import { HASH_BYTES } from "../content/limits.ts";
 import { formatManifest, type Resource } from "../content/manifest.ts";
 import { matchesPieceHash } from "../content/piece-hash.ts";

@@ -1,6 +1,6 @@
 import { second } from "../base/time.ts";
 import { fixedWaitMs } from "../client/deadlines.ts";
-import { SYMPTOMS, type Symptoms } from "../page/advice/symptoms.ts";
+import { SYMPTOMS, type Symptoms } from "../page/advice/trigger.ts";
 import { html } from "../platform/dom.ts";
 import type { Advice } from "../protocol/advice/causes.ts";
 import { createContext, type Listen, type PanelSource, shortPeer } from "./context.ts";

@@ -10,7 +10,7 @@ import { superPeerTimeoutMs } from "../client/deadlines.ts";
 import type { ManifestIndex } from "../client/manifest/manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../client/options.ts";
 import type { Policy, Sharing } from "../client/policy/sharing.ts";
-import type { Unreachable } from "../client/reachability/unreachable.ts";
+import type { Unreachable } from "../client/unreachable.ts";
 import type { Tracker, TrackerEvents } from "../engine/ports.ts";
 import { parseAddress } from "../overlay/address.ts";
 import type { Dialler, SuperPeerAddress } from "../overlay/ports.ts";

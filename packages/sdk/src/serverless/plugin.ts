@@ -1,6 +1,6 @@
 import { superPeerTimeoutMs } from "../client/deadlines.ts";
-import type { Hooks, Plugin } from "../client/plugin.ts";
-import type { SessionContext } from "../client/session-parts.ts";
+import type { Hooks, Plugin } from "../client/session/plugin.ts";
+import type { SessionContext } from "../client/session/session-parts.ts";
 import { within } from "../platform/timers.ts";
 import type { PageNetwork } from "./index.ts";
 

@@ -1,7 +1,7 @@
 import { attempt } from "../base/attempt.ts";
 import { KIB } from "../base/bytes.ts";
 import type { ManifestIndex } from "../client/manifest/manifest-index.ts";
-import type { Plugin } from "../client/plugin.ts";
+import type { Plugin } from "../client/session/plugin.ts";
 import { parameterNames, withoutParameters } from "../content/url-query.ts";
 import { say } from "../platform/console.ts";
 

@@ -1,5 +1,5 @@
 import { second } from "../base/time.ts";
-import type { PageLinks, Wish } from "../client/next-page/wishes.ts";
+import type { PageLinks, Wish } from "../client/prefetch-hints.ts";
 import { listen } from "../platform/abort.ts";
 import { guarded } from "../platform/guard.ts";
 

@@ -1,4 +1,4 @@
-import type { ScriptLoader } from "../page/script-loader.ts";
+import type { ScriptLoader } from "../page/tag/script-loader.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { within } from "../platform/timers.ts";
 import { INIT_WAIT_MS, isPlaylist, mayBeOpaqueInit } from "./media-urls.ts";

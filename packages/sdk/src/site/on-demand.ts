@@ -1,6 +1,6 @@
 import { VERSION } from "../base/version.ts";
-import { ipfsFetch } from "../page/ipfs-fetch.ts";
-import type { TagVisit } from "../page/tag-visit.ts";
+import type { TagVisit } from "../page/tag/tag-visit.ts";
+import { ipfsFetch } from "../page/visit/ipfs-fetch.ts";
 import { otherReleaseError } from "../platform/other-release.ts";
 import { elementServer } from "./elements/elements.ts";
 

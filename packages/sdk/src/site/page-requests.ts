@@ -3,7 +3,7 @@ import { servedResources } from "../client/manifest/served-resources.ts";
 import { storedUrl } from "../content/decoded-files.ts";
 import type { BaseRivulet } from "../page/base-rivulet.ts";
 import { watchLargeLoads } from "../page/large-loads.ts";
-import type { TagVisit } from "../page/tag-visit.ts";
+import type { TagVisit } from "../page/tag/tag-visit.ts";
 import { observeTimings } from "../platform/loads.ts";
 import { LARGE_FILE_BYTES } from "../platform/origin/http-cache.ts";
 import { isMarked } from "../platform/origin/mark.ts";

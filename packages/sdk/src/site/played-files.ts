@@ -1,7 +1,7 @@
 import { second } from "../base/time.ts";
 import type { Client } from "../client/client.ts";
 import type { CallerInit } from "../client/http.ts";
-import { readRange } from "../client/responses/response.ts";
+import { readRange } from "../client/response.ts";
 import { sleep } from "../platform/timers.ts";
 import { keyOf } from "../platform/urls.ts";
 

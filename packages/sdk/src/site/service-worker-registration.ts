@@ -1,6 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
-import { hasRivuletName } from "../page/service-worker-name.ts";
+import { hasRivuletName } from "../page/tag/service-worker-name.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { within } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
@@ -8,7 +8,7 @@ import { loadUnderCsp } from "./csp.ts";
 import { queueRegistration } from "./registration-queue.ts";
 import type { ToServiceWorker } from "./service-worker/messages.ts";
 import { callServiceWorker } from "./service-worker-call.ts";
-import { handOverToSiteServiceWorker } from "./service-worker-handover.ts";
+import { handOverToSiteServiceWorker } from "./service-worker-yield.ts";
 
 /** How long to wait for a Service Worker's reply, or for the script of one that is being registered. */
 const REPLY_TIMEOUT_MS = second;

@@ -1,8 +1,8 @@
 import type { RivuletError } from "../base/errors.ts";
 import { minute, second } from "../base/time.ts";
-import type { Parts, PartsPorts } from "../client/manifest/manifests.ts";
-import type { OpenManifest } from "../client/manifest/open-manifest.ts";
-import type { Plugin } from "../client/plugin.ts";
+import type { Parts, PartsPorts } from "../client/session/manifests.ts";
+import type { OpenManifest } from "../client/session/open-manifest.ts";
+import type { Plugin } from "../client/session/plugin.ts";
 import { type ManifestPart, partFor } from "../content/manifest-parts.ts";
 import { within } from "../platform/timers.ts";
 

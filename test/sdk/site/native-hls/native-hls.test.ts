@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { resolveObjectURL } from "node:buffer";
 import { type TestContext, test } from "node:test";
-import type { RivuletRequestInit } from "#sdk/client/segments/playback.ts";
+import type { RivuletRequestInit } from "#sdk/client/playback.ts";
 import { NativeHls } from "#sdk/site/native-hls/native-hls.ts";
 import type { PageAccess } from "#sdk/site/native-hls/page-access.ts";
 import type { MediaOutcome, MediaReply } from "#sdk/site/service-worker/messages.ts";

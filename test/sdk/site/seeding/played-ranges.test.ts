@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
-import { requestedRange } from "#sdk/client/bodies/hidden-range.ts";
+import { requestedRange } from "#sdk/client/validation/hidden-range.ts";
 import type { Timing } from "#sdk/platform/loads.ts";
 import { readPlayed } from "#sdk/site/seeding/played-ranges.ts";
 import { replaceFor } from "#test/support/client/replace-for.ts";

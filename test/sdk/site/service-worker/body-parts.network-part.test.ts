@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { BodyPart } from "#sdk/client/bodies/resumable-body.ts";
+import type { BodyPart } from "#sdk/bodies/resumable-body.ts";
 import { networkPart } from "#sdk/site/service-worker/body-parts.ts";
 import { PIECE_BYTES } from "../../../support/client/sample.ts";
 import { bodyOfChunks, bytesOfResponse } from "../../../support/site/relay.ts";

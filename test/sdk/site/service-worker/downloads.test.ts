@@ -2,7 +2,7 @@ import "../../../support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import { planResponse } from "#sdk/client/responses/response.ts";
+import { planResponse } from "#sdk/client/response.ts";
 import type { FetchListed } from "#sdk/page/tabs/remote-fetch.ts";
 import { downloadSupport } from "#sdk/site/download-support.ts";
 import { downloadHeaders, isSavedByBrowsers } from "#sdk/site/service-worker/download-headers.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
-import { planResponse } from "#sdk/client/responses/response.ts";
+import { planResponse } from "#sdk/client/response.ts";
 import { sleep } from "#sdk/platform/timers.ts";
 import { PlayerResponder } from "#sdk/site/service-worker/player-responder.ts";
 import { MAX_KEPT_BYTES, MAX_UNREAD_BYTES } from "#sdk/site/service-worker/read-ahead.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { concatBytes } from "#sdk/base/bytes.ts";
-import { planResponse } from "#sdk/client/responses/response.ts";
+import { planResponse } from "#sdk/client/response.ts";
 import type { FetchListed } from "#sdk/page/tabs/remote-fetch.ts";
 import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
 import { Responder } from "#sdk/site/service-worker/responder.ts";

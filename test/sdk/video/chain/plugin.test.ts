@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { OpenManifest } from "#sdk/client/manifest/open-manifest.ts";
+import type { OpenManifest } from "#sdk/client/session/open-manifest.ts";
 import { FollowedChain } from "#sdk/video/chain/plugin.ts";
 import { settled } from "../../../support/client/sample.ts";
 

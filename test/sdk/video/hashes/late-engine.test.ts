@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { KeptDetails } from "#sdk/client/segments/playback.ts";
+import type { KeptDetails } from "#sdk/client/playback.ts";
 import { Account } from "#sdk/client/stats/account.ts";
 import type { Transport } from "#sdk/engine/ports.ts";
 import { createIdentity, webCryptoSha256 } from "#sdk/platform/crypto.ts";

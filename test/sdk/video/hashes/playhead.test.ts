@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { CheckedOptions } from "#sdk/client/options.ts";
-import { StreamNames } from "#sdk/client/segments/stream-names.ts";
+import { StreamNames } from "#sdk/segments/stream-names.ts";
 import { Playhead } from "#sdk/video/hashes/playhead.ts";
 
 const BASE = "https://cdn.example/live/";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type videojs from "video.js";
-import type { Line } from "#sdk/client/segments/playback.ts";
+import type { Line } from "#sdk/client/playback.ts";
 import { installRivuletVideojs, rivuletVideojs } from "#sdk/video/players/videojs.ts";
 import type { Vhs, VhsRequest, VhsRequestOptions, VhsSegment } from "#sdk/video/players/videojs-api.ts";
 import { FakeSource, mediaAt, withGlobals } from "../../../support/players/segment-fakes.ts";

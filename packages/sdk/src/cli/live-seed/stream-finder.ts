@@ -1,14 +1,14 @@
 import { randomBytes } from "node:crypto";
 import { toHex } from "../../base/bytes.ts";
 import { parseContentId } from "../../base/ids.ts";
+import { type ServiceOffer, serviceUrl } from "../../client/media/service-offer.ts";
 import { DEFAULTS } from "../../client/options.ts";
-import { type ServiceOffer, serviceUrl } from "../../client/segments/service-offer.ts";
-import { StreamNames } from "../../client/segments/stream-names.ts";
 import { emptyBitfield } from "../../content/bitfield.ts";
 import { Geometry } from "../../content/geometry.ts";
 import { streamSwarmId } from "../../content/stream-swarms.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
+import { StreamNames } from "../../segments/stream-names.ts";
 
 /** A live stream, by the URL that the pages have of it. */
 export interface StreamUrl {

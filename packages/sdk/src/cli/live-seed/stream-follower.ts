@@ -2,7 +2,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
 import { baseOf, ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import { type ManifestFile, serviceMessageOf } from "../../client/manifest/manifest-loader.ts";
-import { ServiceOffer } from "../../client/segments/service-offer.ts";
+import { ServiceOffer } from "../../client/media/service-offer.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import { badOption } from "../../platform/option-rules.ts";

@@ -1,6 +1,6 @@
 import { fixedWaitMs } from "../../client/deadlines.ts";
 import { readScriptTag, readSiteTag } from "../../page/script-attributes.ts";
-import { hasRivuletName } from "../../page/service-worker-name.ts";
+import { hasRivuletName } from "../../page/tag/service-worker-name.ts";
 import { formatAttributes } from "./html-page.ts";
 import type { PageLoads } from "./large-files.ts";
 import { isDeferred, type PageHead } from "./page-head.ts";

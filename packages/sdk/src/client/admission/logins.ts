@@ -1,6 +1,6 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { isAuthHeader } from "../http.ts";
-import type { SentRequest } from "../segments/playback.ts";
+import type { SentRequest } from "../playback.ts";
 
 const MAX_ORIGINS = 64;
 

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { isVideoSegment, type Playback } from "../segments/playback.ts";
+import { isVideoSegment, type Playback } from "../playback.ts";
 import { MIN_SAMPLE_MS } from "./sending-rate.ts";
 
 /**

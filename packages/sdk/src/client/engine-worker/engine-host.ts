@@ -5,7 +5,7 @@ import { second } from "../../base/time.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { Input } from "../../engine/io.ts";
 import { mathRandom, randomBytes, webCryptoSha256 } from "../../platform/crypto.ts";
-import { type FromPagePeers, WorkerTransport } from "../../platform/webrtc/handed-over.ts";
+import { type FromPagePeers, WorkerTransport } from "../../platform/webrtc/transferred-channels.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { AfterPage, Delivery, PageEffect } from "../../runtime/engine-runner.ts";
 import type { EngineSettings, LocalEngine } from "../../runtime/running-engine.ts";

@@ -6,7 +6,7 @@ import { HASH_BYTES } from "../../content/limits.ts";
 import { type Manifest, pieceCount, type Resource } from "../../content/manifest.ts";
 import type { PeerReport } from "../../engine/engine.ts";
 import type { PieceStore } from "../../engine/ports.ts";
-import type { ToPagePeers } from "../../platform/webrtc/handed-over.ts";
+import type { ToPagePeers } from "../../platform/webrtc/transferred-channels.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
 import type { CheckedOptions } from "../options.ts";
 

@@ -9,8 +9,8 @@ import type { Input, WantId } from "../../engine/io.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { PendingCalls } from "../../platform/pending-calls.ts";
 import { deferred, resultWithin, within } from "../../platform/timers.ts";
-import { PagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { CreatePeer } from "../../platform/webrtc/peer-connection.ts";
+import { PagePeers } from "../../platform/webrtc/transferred-channels.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
 import type { CreateEngine, EngineListener, RunningEngine } from "../../runtime/running-engine.ts";
 import {

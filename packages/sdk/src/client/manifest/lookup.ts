@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
 import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
 import type { PlainGet } from "../http.ts";
-import type { Playback } from "../segments/playback.ts";
+import type { Playback } from "../playback.ts";
 import type { ManifestIndex } from "./manifest-index.ts";
 import type { ManifestFile } from "./manifest-loader.ts";
 

@@ -3,9 +3,9 @@ import { lastOf } from "../../base/compat.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
+import type { ByteRange } from "../response.ts";
 import type { ManifestStatistics } from "../stats/manifest-statistics.ts";
 import { PartialPieces } from "./partial-pieces.ts";
-import type { ByteRange } from "./response.ts";
 
 /** So much goes to the engine worker in one message. */
 const BATCH_BYTES = 1 * MIB;

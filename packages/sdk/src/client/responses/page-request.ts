@@ -3,9 +3,9 @@ import { type ErrorCode, RivuletError } from "../../base/errors.ts";
 import { abortReason } from "../../platform/abort.ts";
 import { deferred } from "../../platform/timers.ts";
 import { isSegment, type PlainGet } from "../http.ts";
+import { type ResponsePlan, respond, type WantStream } from "../response.ts";
 import type { Delivered } from "../stats/manifest-statistics.ts";
 import { MAX_BUFFERED_BYTES, OriginResponse } from "./origin-response.ts";
-import { type ResponsePlan, respond, type WantStream } from "./response.ts";
 
 /** An origin fetch reads at most this far ahead of the page. */
 const READ_AHEAD_BYTES = 16 * MIB;

@@ -3,10 +3,10 @@ import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import { MIN_PIECE_BYTES } from "../../content/limits.ts";
 import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
-import type { Line, Playback } from "../segments/playback.ts";
+import type { Line, Playback } from "../playback.ts";
+import type { ByteRange } from "../response.ts";
 import type { Adoption } from "./adoption.ts";
 import { missingBytes } from "./missing-bytes.ts";
-import type { ByteRange } from "./response.ts";
 
 /** Fewer bytes delay no player noticeably. */
 const MIN_SAVED_BYTES = 32 * KIB;

@@ -1,7 +1,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import type { Origin, OriginRequest } from "../../platform/origin/port.ts";
-import { lastByteRange, withContentRange } from "../bodies/hidden-range.ts";
+import { lastByteRange, withContentRange } from "./hidden-range.ts";
 import type { ResponseHead } from "./response-match.ts";
 
 /**

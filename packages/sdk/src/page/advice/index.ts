@@ -10,7 +10,7 @@ import { adviceOfProblem } from "../../protocol/advice/problems.ts";
 import { rankCauses } from "../../protocol/advice/rank.ts";
 import { inspectBuffer, inspectFile, inspectPlayer, inspectRequest } from "./inspection.ts";
 import { Probes } from "./probes.ts";
-import { isSharing, LOOKS_FOR_PEERS, type Symptoms } from "./symptoms.ts";
+import { isSharing, LOOKS_FOR_PEERS, type Symptoms } from "./trigger.ts";
 
 export { VERSION as version } from "../../base/version.ts";
 

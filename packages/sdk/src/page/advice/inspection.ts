@@ -2,7 +2,7 @@
 
 import { servedResources } from "../../client/manifest/served-resources.ts";
 import { pageNotes } from "../../client/page-notes.ts";
-import type { Playback } from "../../client/segments/playback.ts";
+import type { Playback } from "../../client/playback.ts";
 import { decoded } from "../../content/url-path.ts";
 import type { Advice } from "../../protocol/advice/causes.ts";
 import { adviceOfBypass } from "../../protocol/advice/file-advice.ts";
@@ -19,7 +19,7 @@ import {
   shortBuffer,
   unknownPlayer,
 } from "../../protocol/advice/player-advice.ts";
-import type { Symptoms } from "./symptoms.ts";
+import type { Symptoms } from "./trigger.ts";
 
 type Request = PerformanceResourceTiming & { readonly contentType?: string };
 

@@ -1,9 +1,9 @@
 import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
+import { playlistOrFolder } from "../../client/media/canonical-names.ts";
+import { serviceUrl } from "../../client/media/service-offer.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { pageNotes } from "../../client/page-notes.ts";
-import { playlistOrFolder } from "../../client/segments/canonical-names.ts";
-import { serviceUrl } from "../../client/segments/service-offer.ts";
 import { IGNORE_HEADER, PAUSED_HEADER, type SegmentQuery } from "../../content/segment-query.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { resultWithin } from "../../platform/timers.ts";
@@ -19,7 +19,7 @@ import {
   websocketRefused,
 } from "../../protocol/advice/server-advice.ts";
 import { streamRequests } from "./inspection.ts";
-import { LOOKS_FOR_PEERS } from "./symptoms.ts";
+import { LOOKS_FOR_PEERS } from "./trigger.ts";
 
 const TIMEOUT_MS = 4 * second;
 

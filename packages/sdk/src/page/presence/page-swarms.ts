@@ -1,19 +1,16 @@
 import { MIB } from "../../base/bytes.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { LAZY_START_MS, liveWindowMs } from "../../client/deadlines.ts";
-import { loadOutline, type Outline, type OutlinedFile } from "../../client/manifest/outline.ts";
 import { servedResources } from "../../client/manifest/served-resources.ts";
-import type { GivenOptions } from "../../client/options.ts";
-import { pageNotes } from "../../client/page-notes.ts";
 import {
   type CanonicalNames,
   canonicalNames,
   hasOwnTokens,
   playlistOrFolder,
-} from "../../client/segments/canonical-names.ts";
-import { titleExclusion } from "../../client/segments/exclusions.ts";
-import type { Playback, RivuletRequestInit } from "../../client/segments/playback.ts";
-import { UnlistedCount } from "../../client/segments/unlisted.ts";
+} from "../../client/media/canonical-names.ts";
+import type { GivenOptions } from "../../client/options.ts";
+import { pageNotes } from "../../client/page-notes.ts";
+import type { Playback, RivuletRequestInit } from "../../client/playback.ts";
 import { findOrigin } from "../../content/origin-patterns.ts";
 import { namedSwarmId, streamSwarmId } from "../../content/stream-swarms.ts";
 import { TrackNames } from "../../content/track-names.ts";
@@ -22,7 +19,10 @@ import { marked } from "../../platform/origin/mark.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import { fileSwarmName } from "../../protocol/knowledge.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
-import type { Obstacle } from "../obstacle.ts";
+import { titleExclusion } from "../../segments/exclusions.ts";
+import { UnlistedCount } from "../../segments/unlisted.ts";
+import type { Obstacle } from "../blocking-cause.ts";
+import { loadOutline, type Outline, type OutlinedFile } from "../manifest-outline.ts";
 
 /** A smaller file has arrived before two engines have started for it. */
 const LARGE_FILE_BYTES = 4 * MIB;

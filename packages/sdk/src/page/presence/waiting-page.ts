@@ -1,10 +1,10 @@
 import { attempt } from "../../base/attempt.ts";
 import type { GivenOptions } from "../../client/options.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
 import { observeTimings, type Timing } from "../../platform/loads.ts";
 import { within } from "../../platform/timers.ts";
 import { watchLargeLoads } from "../large-loads.ts";
-import { tabsName, watchPageAway } from "../tabs/site-tabs.ts";
+import { tabsName, watchPageAway } from "../site-tabs.ts";
 import { PageSwarms } from "./page-swarms.ts";
 import { heldLocks, type OriginOnly, Presence, type WaitingEvents } from "./presence.ts";
 

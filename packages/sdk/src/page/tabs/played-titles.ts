@@ -1,5 +1,5 @@
-import type { Playback } from "../../client/segments/playback.ts";
-import { TrackSamples } from "../../client/segments/track-samples.ts";
+import type { Playback } from "../../client/playback.ts";
+import { TrackSamples } from "../../segments/track-samples.ts";
 import type { Tab } from "./messages.ts";
 
 /** The VOD titles that this page has played. A new engine seeds a title once it hears of it, and a paused player says nothing. */

@@ -1,5 +1,5 @@
 import { KIB, MIB } from "../../base/bytes.ts";
-import { type BodyPart, bodyPartOf } from "../../client/bodies/resumable-body.ts";
+import { type BodyPart, bodyPartOf } from "../../bodies/resumable-body.ts";
 import type { CallerInit } from "../../client/http.ts";
 import type { MessageSender, RemoteFetchReply, RemoteFetchRequest } from "./messages.ts";
 

@@ -2,18 +2,18 @@ import { attempt } from "../../base/attempt.ts";
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
 import { startTimeoutMs } from "../../client/deadlines.ts";
-import type { PageLinks } from "../../client/next-page/wishes.ts";
 import type { GivenOptions } from "../../client/options.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
+import type { PageLinks } from "../../client/prefetch-hints.ts";
 import type { QualityReader } from "../../client/quality/page-quality.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
 import { waitForSetup } from "../../client/setup-wait.ts";
 import { abortable, deferred, within } from "../../platform/timers.ts";
 import { keyOf } from "../../platform/urls.ts";
+import { tabsName } from "../site-tabs.ts";
 import { LeaderElection, type Locks } from "./election.ts";
 import { FollowerTab } from "./follower-tab.ts";
 import type { LeaderParts, LeaderTab } from "./leader-tab.ts";
 import type { Emit, Tab } from "./messages.ts";
-import { tabsName } from "./site-tabs.ts";
 
 /** What a tab needs of its page. */
 export interface RoleEnvironment {

@@ -1,6 +1,6 @@
 import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
-import type { BodyPart } from "../../client/bodies/resumable-body.ts";
+import type { BodyPart } from "../../bodies/resumable-body.ts";
 import { abortReason, throwIfAborted } from "../../platform/abort.ts";
 import { sleep } from "../../platform/timers.ts";
 import { BodyCopy } from "./body-copy.ts";

@@ -2,7 +2,7 @@ import { attempt } from "../../base/attempt.ts";
 import { second } from "../../base/time.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import { reportLargeLoad } from "../../page/large-loads.ts";
-import { hasRivuletName } from "../../page/service-worker-name.ts";
+import { hasRivuletName } from "../../page/tag/service-worker-name.ts";
 import { keyOf, pageUrl, parseUrl } from "../../platform/urls.ts";
 import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import type { LargeFileReply, Named } from "../service-worker/messages.ts";

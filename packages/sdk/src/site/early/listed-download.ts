@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { matchesHash } from "../../client/bodies/piece-verifier.ts";
+import { matchesHash } from "../../bodies/piece-verifier.ts";
 import type { ListedFileEntry, ListedFiles } from "../../client/manifest/listed-files.ts";
 import { UrlMap } from "../../client/manifest/url-map.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";

@@ -1,4 +1,4 @@
-import { hasRivuletName } from "../../page/service-worker-name.ts";
+import { hasRivuletName } from "../../page/tag/service-worker-name.ts";
 import { trustedUrl } from "../../platform/trusted-url.ts";
 import { queueRegistration } from "../registration-queue.ts";
 import type { ToPage, ToServiceWorker } from "../service-worker/messages.ts";

@@ -1,6 +1,6 @@
 import { elementTimeoutMs, fixedWaitMs } from "../../client/deadlines.ts";
-import type { ElementServer, Serving } from "../../page/element-server.ts";
-import type { TagVisit } from "../../page/tag-visit.ts";
+import type { ElementServer, Serving } from "../../page/tag/element-server.ts";
+import type { TagVisit } from "../../page/tag/tag-visit.ts";
 import { earlyScript } from "../early/link.ts";
 import { isPlaylist } from "../media-urls.ts";
 import { partsOf } from "./element-watcher.ts";

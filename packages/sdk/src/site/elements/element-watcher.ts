@@ -1,5 +1,5 @@
 import { isInstance } from "../../base/realms.ts";
-import type { ElementServer, Serving } from "../../page/element-server.ts";
+import type { ElementServer, Serving } from "../../page/tag/element-server.ts";
 import { wrap } from "../../platform/wrap.ts";
 
 const SELECTOR = "[data-rivulet]:not(a), [data-rivulet-srcset]";

@@ -1,4 +1,4 @@
-import type { ElementServer } from "../../page/element-server.ts";
+import type { ElementServer } from "../../page/tag/element-server.ts";
 import { DownloadLinks } from "./download-links.ts";
 import { type AssetSource, Files } from "./files.ts";
 import { ServedElement } from "./served-element.ts";

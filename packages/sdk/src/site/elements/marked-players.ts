@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { lastByteRange } from "../../client/bodies/hidden-range.ts";
+import { lastByteRange } from "../../client/validation/hidden-range.ts";
 import { listen } from "../../platform/abort.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";

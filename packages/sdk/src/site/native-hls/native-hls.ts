@@ -1,6 +1,6 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { isAuthHeader } from "../../client/http.ts";
-import type { RivuletState } from "../../client/lifecycle.ts";
+import type { RivuletState } from "../../client/session/lifecycle.ts";
 import { within } from "../../platform/timers.ts";
 import { INIT_WAIT_MS, isPlaylist, mayBeOpaqueInit } from "../media-urls.ts";
 import type { MediaMessage, MediaReply, MediaRequest } from "../service-worker/messages.ts";

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import type { Line, Playback, RivuletRequestInit } from "../../client/segments/playback.ts";
+import type { Line, Playback, RivuletRequestInit } from "../../client/playback.ts";
 import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
 import { listen, throwIfAborted } from "../../platform/abort.ts";
 import { abortable, sleep } from "../../platform/timers.ts";

@@ -1,4 +1,4 @@
-import type { Hooks, Plugin, PluginSession } from "../../client/plugin.ts";
+import type { Hooks, Plugin, PluginSession } from "../../client/session/plugin.ts";
 import { PrefetchLedger } from "./ledger.ts";
 import { Prefetcher } from "./prefetcher.ts";
 import { RouteTables } from "./route-tables.ts";

@@ -1,10 +1,10 @@
 import { second } from "../../base/time.ts";
-import { filesOf, type Listing, type PageFiles } from "../../client/next-page/page-files.ts";
-import type { PrefetchSite, Wish, Wishes } from "../../client/next-page/wishes.ts";
+import type { PrefetchSite, Wish, Wishes } from "../../client/prefetch-hints.ts";
 import { kindOf } from "../../content/file-kind.ts";
 import type { Conditions } from "../../platform/conditions.ts";
 import { warnInConsole } from "../../platform/console.ts";
 import type { PrefetchLedger } from "./ledger.ts";
+import { filesOf, type Listing, type PageFiles } from "./page-files.ts";
 import type { RouteTables } from "./route-tables.ts";
 
 /** A listed file, as the engine has it now. */

@@ -1,7 +1,7 @@
 import { toHex } from "../../base/bytes.ts";
-import type { ManifestSources } from "../../client/manifest/manifest-sources.ts";
-import type { Manifests } from "../../client/manifest/manifests.ts";
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
+import type { ManifestSources } from "../../client/session/manifest-sources.ts";
+import type { Manifests } from "../../client/session/manifests.ts";
+import type { OpenManifest } from "../../client/session/open-manifest.ts";
 import { type ManifestPart, partPath } from "../../content/manifest-parts.ts";
 import { type RouteFile, routeFinder } from "../../content/routes.ts";
 import { choosePaths } from "../../content/srcset.ts";

@@ -1,8 +1,8 @@
 import { isCompressible } from "../../base/http.ts";
 import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
-import type { Manifests } from "../../client/manifest/manifests.ts";
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
 import { missingBytes } from "../../client/responses/missing-bytes.ts";
+import type { Manifests } from "../../client/session/manifests.ts";
+import type { OpenManifest } from "../../client/session/open-manifest.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { PrefetchFile, PrefetchSource } from "./prefetcher.ts";
 

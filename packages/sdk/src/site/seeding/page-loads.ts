@@ -1,11 +1,11 @@
 import { MIB } from "../../base/bytes.ts";
 import { lastOf } from "../../base/compat.ts";
-import { takeEarlierLoads } from "../../client/stats/earlier-loads.ts";
-import type { RequestLog, TappedRequest } from "../../page/request-log.ts";
 import type { Tab } from "../../page/tabs/messages.ts";
+import type { RequestLog, TappedRequest } from "../../page/tag/request-log.ts";
 import { type Load, loadOf, observeTimings, type Timing } from "../../platform/loads.ts";
 import { isMarked, marked } from "../../platform/origin/mark.ts";
 import { isPersonal } from "../../platform/origin/personal.ts";
+import { takeEarlierLoads } from "../../plugins/reports/earlier-loads.ts";
 import { watchPlayers } from "./player-loads.ts";
 import { tapRequest } from "./request-tap.ts";
 

@@ -1,7 +1,7 @@
 import { KIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { MAX_BYTES_PER_SECOND } from "../../client/bodies/cancelling.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
+import { MAX_BYTES_PER_SECOND } from "../../bodies/cancelling.ts";
+import type { ByteRange } from "../../client/response.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import { sleep } from "../../platform/timers.ts";
 import { type CachedBytes, CacheRead } from "./cache-reader.ts";

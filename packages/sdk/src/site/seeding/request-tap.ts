@@ -1,5 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
-import type { TappedRequest } from "../../page/request-log.ts";
+import type { TappedRequest } from "../../page/tag/request-log.ts";
 import type { Load } from "../../platform/loads.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 

@@ -2,7 +2,7 @@ import { KIB } from "../../base/bytes.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import type { Client } from "../../client/client.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
+import type { ByteRange } from "../../client/response.ts";
 import { decodedUrl, isDecoded, storedUrl } from "../../content/decoded-files.ts";
 import type { Load, PlayerLoad, RequestLoad, ResponseLoad } from "../../platform/loads.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";

@@ -1,8 +1,8 @@
 import { concatBytes, KIB, MIB, toHex } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { hashOf, matchesHash, PieceVerifier } from "../../client/bodies/piece-verifier.ts";
-import type { BodyPart } from "../../client/bodies/resumable-body.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
+import { hashOf, matchesHash, PieceVerifier } from "../../bodies/piece-verifier.ts";
+import type { BodyPart } from "../../bodies/resumable-body.ts";
+import type { ByteRange } from "../../client/response.ts";
 import { DEADLINE_MS } from "../../platform/store/deadline.ts";
 import { hasPieces, readPieces } from "../../platform/store/listed-files.ts";
 import { resultWithin } from "../../platform/timers.ts";

@@ -1,7 +1,7 @@
 import { isCompressible } from "../../base/http.ts";
-import { isWorthCancelling } from "../../client/bodies/cancelling.ts";
-import { after, type BodyPart, firstByteOf } from "../../client/bodies/resumable-body.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
+import { isWorthCancelling } from "../../bodies/cancelling.ts";
+import { after, type BodyPart, firstByteOf } from "../../bodies/resumable-body.ts";
+import type { ByteRange } from "../../client/response.ts";
 import type { Match } from "../../client/validation/response-match.ts";
 import { compressionOf, probeCompression } from "../../platform/origin/compression.ts";
 import type { Compression } from "../../platform/origin/port.ts";

@@ -1,7 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { type BodyPart, bodyPartOf } from "../../client/bodies/resumable-body.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
+import { type BodyPart, bodyPartOf } from "../../bodies/resumable-body.ts";
+import type { ByteRange } from "../../client/response.ts";
 import { canBeMatched } from "../../client/validation/response-match.ts";
 import { resultWithin, sleep, within } from "../../platform/timers.ts";
 import { seemsStored } from "./body-parts.ts";

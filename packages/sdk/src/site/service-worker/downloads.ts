@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { bodyPartOf, resumableBody } from "../../client/bodies/resumable-body.ts";
+import { bodyPartOf, resumableBody } from "../../bodies/resumable-body.ts";
 import { randomId } from "../../platform/crypto.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { DownloadSupport } from "../download-support.ts";

@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
-import type { BodyPart } from "../../client/bodies/resumable-body.ts";
+import type { BodyPart } from "../../bodies/resumable-body.ts";
+import { type ByteRange, planResponse } from "../../client/response.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
-import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import { decodedUrl } from "../../content/decoded-files.ts";
 import type { Leader, Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";

@@ -1,10 +1,10 @@
 import { fromBase64Url, fromHex } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
 import type { ListedFileEntry, ListedFiles } from "../../client/manifest/listed-files.ts";
-import { loadOutline } from "../../client/manifest/outline.ts";
 import { UrlMap } from "../../client/manifest/url-map.ts";
 import type { Described } from "../../client/validation/response-match.ts";
 import { isDecoded, storedUrl } from "../../content/decoded-files.ts";
+import { loadOutline } from "../../page/manifest-outline.ts";
 import { deleteCatalogue, readCatalogues } from "../../platform/store/listed-files.ts";
 import { keyOf, parseUrl } from "../../platform/urls.ts";
 import type { Named } from "./messages.ts";

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { readRange } from "../../client/responses/response.ts";
+import { readRange } from "../../client/response.ts";
 import { isPlaylist } from "../media-urls.ts";
 import { playlistText } from "../playlist-text.ts";
 import type { MediaMessage, MediaOutcome, MediaReply, MediaRequest } from "./messages.ts";

@@ -1,7 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { type BodyPart, resumableBody } from "../../client/bodies/resumable-body.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
+import { type BodyPart, resumableBody } from "../../bodies/resumable-body.ts";
+import type { ByteRange } from "../../client/response.ts";
 import { sleep } from "../../platform/timers.ts";
 import { type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
 import { CHECK_PEERS_EVERY_MS, LeaderSource, type LeaderSourceParts } from "./leader-source.ts";

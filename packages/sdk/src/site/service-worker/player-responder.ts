@@ -1,5 +1,5 @@
 import { isTransientStatus } from "../../base/http.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
+import type { ByteRange } from "../../client/response.ts";
 import { headersOf, mayBeStale } from "../../client/validation/confirmation.ts";
 import { parseContentRange } from "../../platform/origin/responses.ts";
 import { isStored } from "./body-parts.ts";

@@ -1,6 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { firstByteOf } from "../../client/bodies/resumable-body.ts";
+import { firstByteOf } from "../../bodies/resumable-body.ts";
 import { deferred } from "../../platform/timers.ts";
 
 /** About what a browser's own buffers hold beyond those of its player. */

@@ -1,9 +1,9 @@
 import { KIB } from "../../base/bytes.ts";
 import { isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
-import { type BodyPart, firstByteOf, resumableBody } from "../../client/bodies/resumable-body.ts";
+import { type BodyPart, firstByteOf, resumableBody } from "../../bodies/resumable-body.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
-import { type ByteRange, planResponse } from "../../client/responses/response.ts";
+import { type ByteRange, planResponse } from "../../client/response.ts";
 import { headersOf, mayBeStale } from "../../client/validation/confirmation.ts";
 import { canBeMatched } from "../../client/validation/response-match.ts";
 import { storedUrl } from "../../content/decoded-files.ts";

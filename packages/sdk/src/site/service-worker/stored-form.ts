@@ -1,5 +1,5 @@
 import { concatBytes } from "../../base/bytes.ts";
-import { matchesHash } from "../../client/bodies/piece-verifier.ts";
+import { matchesHash } from "../../bodies/piece-verifier.ts";
 import { bodyOf } from "../../client/http.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import type { ListedFile } from "./listed-files.ts";

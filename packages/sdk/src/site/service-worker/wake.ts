@@ -1,5 +1,5 @@
+import { tabsName } from "../../page/site-tabs.ts";
 import type { Heartbeat } from "../../page/tabs/election.ts";
-import { tabsName } from "../../page/tabs/site-tabs.ts";
 
 /** Has the pages that wait for a peer start their engine. */
 export function wakePages(manifest: string): void {

@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
-import { lastByteRange, withContentRange } from "../../client/bodies/hidden-range.ts";
 import type { Environment } from "../../client/environment.ts";
-import type { SegmentAddress } from "../../client/segments/played-segment.ts";
+import type { SegmentAddress } from "../../client/media/played-segment.ts";
+import { lastByteRange, withContentRange } from "../../client/validation/hidden-range.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { rangeNeedsPreflight } from "../../platform/origin/range-preflight.ts";
 import { parseContentRange, wholeLength } from "../../platform/origin/responses.ts";

@@ -1,8 +1,8 @@
 import type { GivenOptions } from "../../client/options.ts";
-import { isListedIn } from "../../client/segments/exclusions.ts";
 import { findOrigin } from "../../content/origin-patterns.ts";
 import { privateHeader } from "../../platform/origin/personal.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+import { isListedIn } from "../../segments/exclusions.ts";
 
 /**
  * The header that keeps a shared cache from passing a segment on (RFC 9111 §3). Many origins send `no-store` with what is the

@@ -1,7 +1,7 @@
 import { minute, second } from "../../base/time.ts";
-import { rangeAt, segmentUrl } from "../../client/segments/byte-ranges.ts";
-import type { Playback } from "../../client/segments/playback.ts";
-import { nextSegments, type SegmentAddress } from "../../client/segments/played-segment.ts";
+import { rangeAt, segmentUrl } from "../../client/media/byte-ranges.ts";
+import { nextSegments, type SegmentAddress } from "../../client/media/played-segment.ts";
+import type { Playback } from "../../client/playback.ts";
 import { withoutPlayerParameters } from "../../content/stream-urls.ts";
 import { isOfTrack, type TrackNames, trackOfPair } from "../../content/track-names.ts";
 import { withoutQuery } from "../../content/url-query.ts";

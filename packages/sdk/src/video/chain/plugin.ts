@@ -1,8 +1,8 @@
 import { lastOf } from "../../base/compat.ts";
 import { second } from "../../base/time.ts";
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
-import type { Hooks, Plugin } from "../../client/plugin.ts";
-import type { SessionParts } from "../../client/session-parts.ts";
+import type { OpenManifest } from "../../client/session/open-manifest.ts";
+import type { Hooks, Plugin } from "../../client/session/plugin.ts";
+import type { SessionParts } from "../../client/session/session-parts.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { ChainRunner } from "./index.ts";
 

@@ -1,4 +1,4 @@
-import { parseSegmentUrl } from "../../client/segments/byte-ranges.ts";
+import { parseSegmentUrl } from "../../client/media/byte-ranges.ts";
 import { isOfTrack } from "../../content/track-names.ts";
 
 /** The segments that earlier pages have stored, by track. Their user may have had access to other tracks than this page's. */

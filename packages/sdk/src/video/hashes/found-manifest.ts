@@ -1,9 +1,9 @@
 import { asRivuletError } from "../../base/errors.ts";
-import type { Manifests } from "../../client/manifest/manifests.ts";
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
-import type { LoadedSegment } from "../../client/segments/playback.ts";
-import type { SegmentAddress } from "../../client/segments/played-segment.ts";
-import { notFound, notListed } from "../../client/segments/unlisted.ts";
+import type { SegmentAddress } from "../../client/media/played-segment.ts";
+import type { LoadedSegment } from "../../client/playback.ts";
+import type { Manifests } from "../../client/session/manifests.ts";
+import type { OpenManifest } from "../../client/session/open-manifest.ts";
+import { notFound, notListed } from "../../segments/unlisted.ts";
 import { Retries } from "./retries.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
 import { notePlayed } from "./stream-parts.ts";

@@ -1,6 +1,6 @@
 import { equalBytes } from "../../base/bytes.ts";
 import { minute, second } from "../../base/time.ts";
-import type { PlayedSegment } from "../../client/segments/played-segment.ts";
+import type { PlayedSegment } from "../../client/media/played-segment.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import { OwnSegments, PassedGroups } from "./own-segments.ts";
 

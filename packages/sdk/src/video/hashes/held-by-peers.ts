@@ -1,6 +1,6 @@
 import { lastOf } from "../../base/compat.ts";
-import type { Playback } from "../../client/segments/playback.ts";
-import { asNamed, following, type PlayedSegment } from "../../client/segments/played-segment.ts";
+import { asNamed, following, type PlayedSegment } from "../../client/media/played-segment.ts";
+import type { Playback } from "../../client/playback.ts";
 import { asChecked } from "./own-segments.ts";
 import { AHEAD_SEGMENTS, hasTime, MIN_AHEAD, type PeerSearch } from "./peer-search.ts";
 import type { HashSource, ServedStream, ServiceHashes } from "./service-hashes.ts";

@@ -1,4 +1,4 @@
-import type { Plugin } from "../../client/plugin.ts";
+import type { Plugin } from "../../client/session/plugin.ts";
 import { Streams } from "./streams.ts";
 
 export const streams: Plugin = { start: (session) => new Streams({ ...session.parts, session }) };

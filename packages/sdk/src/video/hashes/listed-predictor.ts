@@ -5,7 +5,7 @@ import {
   RECENT_REQUESTS,
   runsOf,
   type Segment,
-} from "../../client/segments/segment-predictor.ts";
+} from "../../client/media/segment-predictor.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 

@@ -1,6 +1,6 @@
 import { second } from "../../base/time.ts";
-import type { Playback } from "../../client/segments/playback.ts";
-import type { PlayedSegment } from "../../client/segments/played-segment.ts";
+import type { PlayedSegment } from "../../client/media/played-segment.ts";
+import type { Playback } from "../../client/playback.ts";
 import { sleep } from "../../platform/timers.ts";
 import { MIN_AHEAD } from "./peer-search.ts";
 import { HAND_OVER_MS, type HashSource, type ServedStream, type ServiceHashes } from "./service-hashes.ts";

@@ -1,6 +1,6 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { second } from "../../base/time.ts";
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
+import type { OpenManifest } from "../../client/session/open-manifest.ts";
 import { streamSwarmId } from "../../content/stream-swarms.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import { deferred } from "../../platform/timers.ts";

@@ -1,6 +1,6 @@
 import { toBase64Url } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
-import { asNamed, type PlayedSegment } from "../../client/segments/played-segment.ts";
+import { asNamed, type PlayedSegment } from "../../client/media/played-segment.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import { type CheckedSegment, placeOf } from "../../content/segment-query.ts";
 import { deferred } from "../../platform/timers.ts";

@@ -1,17 +1,17 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { second } from "../../base/time.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
-import type { Playback } from "../../client/segments/playback.ts";
 import {
   idOfSegment,
   nextSegments,
   type PlayedSegment,
   sequenceOf,
-} from "../../client/segments/played-segment.ts";
-import type { StreamNames } from "../../client/segments/stream-names.ts";
+} from "../../client/media/played-segment.ts";
+import type { Playback } from "../../client/playback.ts";
+import type { ByteRange } from "../../client/response.ts";
 import { isOtherSequence } from "../../content/segment-query.ts";
 import { withoutPlayerParameters, withoutSession } from "../../content/stream-urls.ts";
 import { TrackNames, trackOfPair } from "../../content/track-names.ts";
+import type { StreamNames } from "../../segments/stream-names.ts";
 
 const MAX_REQUESTED = 1024;
 /** Two players of one title repeat each other's requests all the time. */

@@ -1,21 +1,21 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { minute, second } from "../../base/time.ts";
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
-import { maySeed } from "../../client/policy/sharing.ts";
-import { segmentUrl } from "../../client/segments/byte-ranges.ts";
-import type { Playback } from "../../client/segments/playback.ts";
+import { segmentUrl } from "../../client/media/byte-ranges.ts";
 import {
   asNamed,
   keyOfSegment,
   type PlayedSegment,
   type SegmentAddress,
-} from "../../client/segments/played-segment.ts";
-import type { LastingIndex } from "../../client/segments/stored/title-index.ts";
-import { StreamNames } from "../../client/segments/stream-names.ts";
-import { otherBytes, refused } from "../../client/segments/unlisted.ts";
+} from "../../client/media/played-segment.ts";
+import type { Playback } from "../../client/playback.ts";
+import { maySeed } from "../../client/policy/sharing.ts";
+import type { OpenManifest } from "../../client/session/open-manifest.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import type { SegmentQuery } from "../../content/segment-query.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+import type { LastingIndex } from "../../segments/stored/title-index.ts";
+import { StreamNames } from "../../segments/stream-names.ts";
+import { otherBytes, refused } from "../../segments/unlisted.ts";
 import { HashCheck } from "./hash-check.ts";
 import { ListedSegments } from "./listed-segments.ts";
 import { LoadedReport } from "./loaded-report.ts";

@@ -1,23 +1,23 @@
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
-import { pageNotes } from "../../client/page-notes.ts";
-import { maySeed } from "../../client/policy/sharing.ts";
-import type { ByteRange } from "../../client/responses/response.ts";
-import { asRange, rangeAt, rangeOf, segmentUrl } from "../../client/segments/byte-ranges.ts";
-import { fileOf, hashFile } from "../../client/segments/file-hashes.ts";
-import { handOver } from "../../client/segments/hand-over.ts";
-import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
+import { asRange, rangeAt, rangeOf, segmentUrl } from "../../client/media/byte-ranges.ts";
 import {
   following,
   keyOfSegment,
   type PlayedSegment,
   type SegmentAddress,
-} from "../../client/segments/played-segment.ts";
-import { storableHeaders } from "../../client/segments/stored/index-entry.ts";
-import type { Reuse } from "../../client/segments/stored/title-index.ts";
-import { mustMatch } from "../../client/segments/unlisted.ts";
+} from "../../client/media/played-segment.ts";
+import { handOver } from "../../client/media/tee-segment.ts";
+import { pageNotes } from "../../client/page-notes.ts";
+import type { LoadedSegment, Playback } from "../../client/playback.ts";
+import { maySeed } from "../../client/policy/sharing.ts";
+import type { ByteRange } from "../../client/response.ts";
+import type { OpenManifest } from "../../client/session/open-manifest.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import { marked } from "../../platform/origin/mark.ts";
+import { fileOf, hashFile } from "../../segments/file-hashes.ts";
+import { storableHeaders } from "../../segments/stored/index-entry.ts";
+import type { Reuse } from "../../segments/stored/title-index.ts";
+import { mustMatch } from "../../segments/unlisted.ts";
 import type { SegmentAccess } from "../access/title-access.ts";
 import { Backlog } from "./backlog.ts";
 import { HeldByPeers } from "./held-by-peers.ts";

@@ -1,16 +1,16 @@
 import type { PlainGet } from "../../client/http.ts";
+import type { PlayedSegment } from "../../client/media/played-segment.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
-import type { PlayedSegment } from "../../client/segments/played-segment.ts";
+import type { SegmentPlace } from "../../content/segment-query.ts";
+import { trackOfPair } from "../../content/track-names.ts";
+import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import {
   canReadCached,
   placeSegment,
   type ReceivedSegment,
   type SegmentWriter,
-} from "../../client/segments/stored/placement.ts";
-import { type LastingIndex, type Reuse, TitleIndex } from "../../client/segments/stored/title-index.ts";
-import type { SegmentPlace } from "../../content/segment-query.ts";
-import { trackOfPair } from "../../content/track-names.ts";
-import type { IndexedSegment } from "../../platform/store/segment-index.ts";
+} from "../../segments/stored/placement.ts";
+import { type LastingIndex, type Reuse, TitleIndex } from "../../segments/stored/title-index.ts";
 import { EarlierTracks } from "./earlier-tracks.ts";
 import type { ListedSegments } from "./listed-segments.ts";
 import type { StreamParts } from "./stream-parts.ts";

@@ -1,9 +1,9 @@
 import type { RivuletError } from "../../base/errors.ts";
-import type { OpenManifest } from "../../client/manifest/open-manifest.ts";
-import type { PluginSession } from "../../client/plugin.ts";
-import type { LoadedSegment, Playback } from "../../client/segments/playback.ts";
-import type { SegmentAddress } from "../../client/segments/played-segment.ts";
-import type { SessionParts } from "../../client/session-parts.ts";
+import type { SegmentAddress } from "../../client/media/played-segment.ts";
+import type { LoadedSegment, Playback } from "../../client/playback.ts";
+import type { OpenManifest } from "../../client/session/open-manifest.ts";
+import type { PluginSession } from "../../client/session/plugin.ts";
+import type { SessionParts } from "../../client/session/session-parts.ts";
 import type { Cause } from "../../client/stats/cause.ts";
 import type { SegmentAccess } from "../access/title-access.ts";
 import type { HashesWait } from "./wait.ts";

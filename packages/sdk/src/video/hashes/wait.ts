@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
 import type { PlainGet } from "../../client/http.ts";
-import { bufferFloorMs } from "../../client/segments/buffer-floor.ts";
-import type { Playback } from "../../client/segments/playback.ts";
+import { bufferFloorMs } from "../../client/media/buffer-floor.ts";
+import type { Playback } from "../../client/playback.ts";
 import { afterSetup, setupWaitMs } from "../../client/setup-wait.ts";
 import { segmentBudgetMs } from "../../engine/transfer/segment-deadline.ts";
 import { abortable, within } from "../../platform/timers.ts";

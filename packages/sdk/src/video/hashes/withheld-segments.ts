@@ -1,6 +1,6 @@
-import type { PluginSession } from "../../client/plugin.ts";
-import type { Playback } from "../../client/segments/playback.ts";
-import { nextSegments } from "../../client/segments/played-segment.ts";
+import { nextSegments } from "../../client/media/played-segment.ts";
+import type { Playback } from "../../client/playback.ts";
+import type { PluginSession } from "../../client/session/plugin.ts";
 import { isOfTrack, TrackNames, trackOfPair } from "../../content/track-names.ts";
 import type { Input } from "../../engine/io.ts";
 

@@ -1,4 +1,4 @@
-import type { Plugin } from "../../client/plugin.ts";
+import type { Plugin } from "../../client/session/plugin.ts";
 import { LiveManifest } from "./live-manifest.ts";
 
 export const live: Plugin = {

@@ -1,5 +1,5 @@
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
 import { reportListenerError } from "../../platform/console.ts";
 import type { DashProgress, DashRequest, DashResponse } from "./dash-api.ts";
 import type { GuardedSource } from "./guarded-source.ts";

@@ -1,5 +1,5 @@
 import { attempt } from "../../base/attempt.ts";
-import type { Playback } from "../../client/segments/playback.ts";
+import type { Playback } from "../../client/playback.ts";
 import { say } from "../../platform/console.ts";
 import type { SegmentSource } from "./segment-source.ts";
 

@@ -1,5 +1,5 @@
 import type { FragmentLoaderContext, LoaderCallbacks, LoaderStats } from "hls.js";
-import type { StartCopy } from "../../client/segments/segment-copy.ts";
+import type { StartCopy } from "../../client/media/segment-copy.ts";
 import type { GuardedSource } from "./guarded-source.ts";
 
 type Callbacks = LoaderCallbacks<FragmentLoaderContext>;

@@ -1,7 +1,7 @@
 import type { FragmentLoaderContext, LoaderCallbacks, LoaderConfiguration, LoaderStats } from "hls.js";
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
-import type { SegmentInit, StartCopy } from "../../client/segments/segment-copy.ts";
+import type { SegmentInit, StartCopy } from "../../client/media/segment-copy.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
 import { segmentLateMs } from "../../engine/transfer/segment-deadline.ts";
 import { reportListenerError } from "../../platform/console.ts";
 import type { GuardedSource } from "./guarded-source.ts";

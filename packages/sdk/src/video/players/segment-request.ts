@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
 import { isAuthHeader } from "../../client/http.ts";
 import { pageNotes } from "../../client/page-notes.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
 import { hasSaid, say, warnOfMistake } from "../../platform/console.ts";
 import { isPersonalHeader } from "../../platform/origin/personal.ts";
 import type { PlayedStream, SegmentSource } from "./segment-source.ts";

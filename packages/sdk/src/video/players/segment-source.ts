@@ -1,6 +1,6 @@
 import { second } from "../../base/time.ts";
+import type { Line, Playback, RivuletRequestInit } from "../../client/playback.ts";
 import type { PlayerState } from "../../client/quality/measured-media.ts";
-import type { Line, Playback, RivuletRequestInit } from "../../client/segments/playback.ts";
 import { pageUrl, parseUrl } from "../../platform/urls.ts";
 
 /** The part of a Rivulet that players need. */

@@ -1,6 +1,6 @@
 import { makeProxySafe } from "../../base/proxy-safe.ts";
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
 import type { GuardedSource } from "./guarded-source.ts";
 import { loadTimes } from "./segment-source.ts";
 import type { ShakaLibrary, ShakaOperation, ShakaPlugin, ShakaRequest, ShakaResponse } from "./shaka-api.ts";

@@ -1,6 +1,6 @@
 import { second } from "../../base/time.ts";
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
-import type { RivuletRequestInit } from "../../client/segments/playback.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
 import { segmentLateMs } from "../../engine/transfer/segment-deadline.ts";
 import { loadTimes, type SegmentSource } from "./segment-source.ts";
 import type { VhsRequest } from "./videojs-api.ts";

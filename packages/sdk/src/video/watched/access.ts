@@ -1,16 +1,16 @@
 import { second } from "../../base/time.ts";
+import { parseSegmentUrl } from "../../client/media/byte-ranges.ts";
+import { asNamed, type SegmentAddress } from "../../client/media/played-segment.ts";
+import { serviceUrl } from "../../client/media/service-offer.ts";
 import type { GivenOptions } from "../../client/options.ts";
-import { parseSegmentUrl } from "../../client/segments/byte-ranges.ts";
-import { asNamed, type SegmentAddress } from "../../client/segments/played-segment.ts";
-import { serviceUrl } from "../../client/segments/service-offer.ts";
-import { hashUrl } from "../../client/segments/stored/index-entry.ts";
-import { isBelowPrefixes } from "../../client/segments/stored/public-prefixes.ts";
 import { PUBLIC_HEADER, type SegmentQuery } from "../../content/segment-query.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import type { IndexedSegment } from "../../platform/store/segment-index.ts";
 import { resultWithin } from "../../platform/timers.ts";
 import { keyOf } from "../../platform/urls.ts";
+import { hashUrl } from "../../segments/stored/index-entry.ts";
+import { isBelowPrefixes } from "../../segments/stored/public-prefixes.ts";
 
 const TIMEOUT_MS = 10 * second;
 

@@ -1,12 +1,12 @@
 import { minute } from "../../base/time.ts";
-import type { PageStorage } from "../../client/page-storage.ts";
 import {
   MAX_WATCHED_TITLES,
   readWatchList,
   type Viewed,
   type Watched,
   writeWatchList,
-} from "../../client/segments/stored/watch-list.ts";
+} from "../../client/media/watch-list.ts";
+import type { PageStorage } from "../../client/page-storage.ts";
 
 /** What a privacy notice can promise. */
 export const MAX_AGE_MS = 30 * 24 * 60 * minute;

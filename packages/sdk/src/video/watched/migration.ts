@@ -1,8 +1,8 @@
 // An entry of 0.6.0's watch list has only a playlist and a title: no date, and no tracks.
 
+import { parseSegmentUrl } from "../../client/media/byte-ranges.ts";
+import { readWatchList, removeFromWatchList } from "../../client/media/watch-list.ts";
 import type { PageStorage } from "../../client/page-storage.ts";
-import { parseSegmentUrl } from "../../client/segments/byte-ranges.ts";
-import { readWatchList, removeFromWatchList } from "../../client/segments/stored/watch-list.ts";
 import type { IndexedSegment, SegmentIndex } from "../../platform/store/segment-index.ts";
 import { isViewed } from "./listing.ts";
 import type { TitleRecorder } from "./recorder.ts";

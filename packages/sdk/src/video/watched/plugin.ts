@@ -1,4 +1,4 @@
-import type { Plugin } from "../../client/plugin.ts";
+import type { Plugin } from "../../client/session/plugin.ts";
 import { ListedSegments } from "../hashes/listed-segments.ts";
 import { SegmentLists } from "../hashes/segment-lists.ts";
 import type { WatchedSeeder } from "./index.ts";

@@ -1,8 +1,8 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
+import { segmentUrl } from "../../client/media/byte-ranges.ts";
+import type { SegmentAddress } from "../../client/media/played-segment.ts";
+import type { Viewed, WatchedTrack } from "../../client/media/watch-list.ts";
 import type { PageStorage } from "../../client/page-storage.ts";
-import { segmentUrl } from "../../client/segments/byte-ranges.ts";
-import type { SegmentAddress } from "../../client/segments/played-segment.ts";
-import type { Viewed, WatchedTrack } from "../../client/segments/stored/watch-list.ts";
 import { placeOf } from "../../content/segment-query.ts";
 import { TrackNames } from "../../content/track-names.ts";
 import type { Access } from "./access.ts";

@@ -1,6 +1,6 @@
-import { parseSegmentUrl } from "../../client/segments/byte-ranges.ts";
-import { playingAt } from "../../client/segments/playing.ts";
-import type { WatchedTrack } from "../../client/segments/stored/watch-list.ts";
+import { parseSegmentUrl } from "../../client/media/byte-ranges.ts";
+import { playingAt } from "../../client/media/playing.ts";
+import type { WatchedTrack } from "../../client/media/watch-list.ts";
 import { isBefore } from "../../content/stream-urls.ts";
 import { isOfTrack } from "../../content/track-names.ts";
 import type { Playing } from "../../protocol/signaling/announce.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ServiceOffer } from "#sdk/client/segments/service-offer.ts";
+import { ServiceOffer } from "#sdk/client/media/service-offer.ts";
 import { signalingOptions } from "#signaling/config/assemble.ts";
 import { AllowedOrigins } from "#signaling/services/manifests/origin/allowed-origins.ts";
 import { stage } from "#test/support/signaling/manifest-stage.ts";

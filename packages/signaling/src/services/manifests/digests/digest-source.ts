@@ -19,7 +19,7 @@ import {
   tagOf,
 } from "../origin/response-head.ts";
 import { consentLeftMs } from "./access.ts";
-import { accept, type Credential, type Folder } from "./origin-habits.ts";
+import { accept, type Credential, type Folder } from "./origin-capabilities.ts";
 import { type Digested, type Hashed, PieceDigest } from "./piece-digest.ts";
 import { objection, objectionToBytes } from "./segment-rules.ts";
 

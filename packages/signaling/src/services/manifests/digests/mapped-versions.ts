@@ -8,7 +8,7 @@ import { notInFolder } from "../origin/mapped-folder.ts";
 import type { Mapped, Mapping } from "../origin/origin-map.ts";
 import type { ResponseHead } from "../origin/response-head.ts";
 import type { Lookup, Waiver } from "./digest-source.ts";
-import { accept } from "./origin-habits.ts";
+import { accept } from "./origin-capabilities.ts";
 import { isSameDigest } from "./piece-digest.ts";
 import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
 

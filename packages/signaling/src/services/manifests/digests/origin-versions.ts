@@ -5,7 +5,7 @@ import { MAX_JOINS } from "../common/shared-work.ts";
 import { contradicts, hasValidator, tagOf } from "../origin/response-head.ts";
 import type { Lookup } from "./digest-source.ts";
 import type { DigestStore } from "./digest-store.ts";
-import { accept, type OriginHabits } from "./origin-habits.ts";
+import { accept, type OriginHabits } from "./origin-capabilities.ts";
 import { isSameDigest } from "./piece-digest.ts";
 import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
 

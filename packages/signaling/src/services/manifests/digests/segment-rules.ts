@@ -3,7 +3,7 @@ import type { ManifestOptions } from "../../../config/options.ts";
 import { type Failure, failed } from "../common/failure.ts";
 import { withoutQuery } from "../common/quoting.ts";
 import { hasValidator, type ResponseHead } from "../origin/response-head.ts";
-import type { Folder } from "./origin-habits.ts";
+import type { Folder } from "./origin-capabilities.ts";
 
 /** What sign-in pages and error messages come as. Segments come with any other type, or none. */
 const PAGE = /^(text\/html|application\/(xhtml\+xml|(\w+\+)?json))\s*(;|$)/i;

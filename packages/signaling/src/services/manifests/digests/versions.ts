@@ -4,7 +4,7 @@ import type { SharedWork } from "../common/shared-work.ts";
 import type { CachingParts } from "../origin/common-parts.ts";
 import type { DigestSource, Wanted } from "./digest-source.ts";
 import type { StoredDigest } from "./digest-store.ts";
-import type { Credential } from "./origin-habits.ts";
+import type { Credential } from "./origin-capabilities.ts";
 
 /** The bytes that one download had. */
 export interface Version extends StoredDigest {

@@ -1,0 +1,76 @@
+import type { RivuletError } from "../../base/errors.ts";
+import type { Client } from "../../client/client.ts";
+import { manifestTimeoutMs } from "../../client/deadlines.ts";
+import type { Environment } from "../../client/environment.ts";
+import type { GivenOptions } from "../../client/options.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
+import type { RivuletStats } from "../../client/stats/statistics.ts";
+import { isIpfs } from "../../platform/urls.ts";
+import type { AwakePage } from "../awake-page.ts";
+import { ipfsFetch } from "../visit/ipfs-fetch.ts";
+import type { Loader } from "../visit/loader.ts";
+import { Visit } from "../visit/visit.ts";
+
+/** The scripts as an app's bundler has built them. */
+export interface AppLoader extends Loader {
+  /** The engine needs no download, so it starts at once. */
+  readonly hasEngine?: boolean;
+  loadApp(): Promise<typeof import("./own-engine.ts")>;
+}
+
+/** The visit of a module's instance. */
+export class AppVisit extends Visit {
+  declare readonly scripts: AppLoader;
+  /** In place of the browser's. */
+  readonly environment: Environment | undefined;
+  declare engine: Client | undefined;
+  readonly ipfs = this.options.gateways && Promise.resolve(ipfsFetch(this));
+  protected readonly waitingSite = undefined;
+
+  constructor(scripts: AppLoader, options: GivenOptions, environment: Environment | undefined) {
+    super(scripts, options);
+    this.environment = environment;
+  }
+
+  override get pageUrl(): string {
+    return this.environment?.pageUrl ?? super.pageUrl;
+  }
+
+  override get stats(): RivuletStats {
+    return this.engine?.stats ?? super.stats;
+  }
+
+  override fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+    return (this.environment ?? globalThis).fetch(input, init);
+  }
+
+  override async waitFor(url: string, segment: RivuletRequestInit): Promise<boolean> {
+    // The site's own files do not wait for gateways.
+    if (url.startsWith("http") && !segment.playback && isIpfs(this.options.manifest ?? "")) return false;
+    return super.waitFor(url, segment);
+  }
+
+  override fail(error: RivuletError): void {
+    // Reports would go through the browser's own socket.
+    if (this.environment) this.close();
+    else super.fail(error);
+  }
+
+  protected override get startTimeoutMs(): number {
+    return this.scripts.hasEngine ? manifestTimeoutMs(this.options) : super.startTimeoutMs;
+  }
+
+  protected get scriptUrl(): string | undefined {
+    return this.scripts.workerUrl;
+  }
+
+  protected async open(): Promise<AwakePage> {
+    const { scripts } = this;
+    scripts.preload("core");
+    const [{ startOwnEngine }, quality] = await Promise.all([
+      scripts.loadApp(),
+      scripts.load("waiting-reports"),
+    ]);
+    return startOwnEngine(this, quality);
+  }
+}

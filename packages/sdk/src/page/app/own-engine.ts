@@ -1,0 +1,60 @@
+// The engine of a module's instance, which shares it with no other tab.
+
+import type { Client } from "../../client/client.ts";
+import type { Environment } from "../../client/environment.ts";
+import type { RivuletEvents } from "../../client/events.ts";
+import { throwIfAborted } from "../../platform/abort.ts";
+import type { AwakePage } from "../awake-page.ts";
+import { EngineStarter } from "../visit/engine-loader.ts";
+import type { QualityScript } from "../visit/loader.ts";
+import { seedHeld } from "../visit/seed-held.ts";
+import type { VisitState } from "../visit/visit-state.ts";
+
+/** See `AppVisit`. */
+interface OwnVisit extends VisitState {
+  readonly environment: Environment | undefined;
+  readonly pageUrl: string;
+  engine: Client | undefined;
+}
+
+/** Resolves when the engine runs, or has failed to start. So requests wait for it in the visit alone. */
+export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScript): Promise<AwakePage> {
+  const { scripts, page } = visit;
+  throwIfAborted(page.signal);
+  const starter = new EngineStarter(visit, readerFor, () => visit.engine);
+  page.signal.addEventListener("abort", () => {
+    page.left = Promise.resolve(visit.engine?.destroy()).then(starter.quality?.close);
+  });
+  const createEngine = await starter.load(scripts.load("core"), {}, visit.environment);
+  throwIfAborted(page.signal);
+  const engine = createEngine();
+  visit.engine = engine;
+
+  // The engine computes `stats` only for a listener.
+  const forwarded = new Set<keyof RivuletEvents>();
+  const listen = (name: keyof RivuletEvents) => {
+    if (!forwarded.has(name)) engine.on(name, (event) => page.emitter.emit(name, event));
+    forwarded.add(name);
+  };
+  for (const name of ["problem", "tracker", "manifests", ...page.eventNames] as const) listen(name);
+  await engine.ready.catch(() => undefined);
+  page.eventNames.forEach(listen);
+  engine.setUpload(visit.options.upload !== false);
+  for (const playlist of page.stoppedTitles) engine.stopSeeding(playlist);
+
+  const tab = Object.assign(engine, { listen });
+  const awake: AwakePage = {
+    ready: engine.ready,
+    role: { tab, running: async () => (engine.state === "running" ? tab : undefined) },
+    fetch: (input, init) => engine.fetch(input, init),
+    fetchListed: (input, init) => engine.fetchListed(input, init),
+    addManifest: (url) => engine.addManifest(url),
+    removeManifest: (url) => engine.removeManifest(url),
+    lookUp: (url) => engine.lookUp(url),
+    sendWishes: () => engine.prefetchFor(engine, { page: visit.pageUrl, wishes: page.named() }),
+  };
+  if (page.named().length > 0) awake.sendWishes();
+  visit.onHeld = () => void seedHeld(visit, awake);
+  visit.onHeld();
+  return awake;
+}
