@@ -24,9 +24,9 @@ const recorder = (cdn: string) => `{
 
 /** As the page does every 5 s, once peers have been connected for long. */
 const LOOK = `{
-  const symptoms = Rivulet.current[Symbol.for("${SHARED}symptoms")];
-  symptoms.looksWithPeers = 3;
-  symptoms.look();
+  const trigger = Rivulet.current[Symbol.for("${SHARED}advice trigger")];
+  trigger.looksWithPeers = 3;
+  trigger.look();
 }`;
 
 for (const hasPeer of casesOf([true, false]))

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
-import type { Client } from "#sdk/client/client.ts";
 import type { RivuletStats } from "#sdk/client/stats/statistics.ts";
+import type { BaseRivulet } from "#sdk/page/base-rivulet.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -17,7 +17,7 @@ interface Watched {
   readonly connection: EventTarget & { metered: boolean };
 }
 
-declare const window: { readonly watched: Watched; readonly Rivulet: { readonly current: Client } };
+declare const window: { readonly watched: Watched; readonly Rivulet: { readonly current: BaseRivulet } };
 
 async function watch(page: Page): Promise<void> {
   await page.evaluateOnNewDocument(() => {

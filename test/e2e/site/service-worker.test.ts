@@ -48,7 +48,7 @@ describe("a site's Service Worker", () => {
       await page.evaluateOnNewDocument(`for (const { prototype } of [MessagePort, ServiceWorker]) {
         const { postMessage } = prototype;
         prototype.postMessage = function (message, ...rest) {
-          window.isAlone ||= message?.company === false;
+          window.isAlone ||= message?.hasPeers === false;
           postMessage.call(this, message, ...rest);
         };
       }`);

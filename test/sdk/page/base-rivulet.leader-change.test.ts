@@ -217,7 +217,7 @@ test("what a follower wants prefetched reaches each leader, and ends with the fo
   const browser = openBrowser(t);
   const { leader, followers } = await withFollowers(browser, 2);
   const wished = (engine: number) =>
-    [...(browser.engines[engine]?.wishes.values() ?? [])].flatMap(({ wishes }) => wishes).length;
+    [...(browser.engines[engine]?.hints.values() ?? [])].flatMap(({ hints }) => hints).length;
   for (const follower of followers) follower.prefetch("/video.bin");
   await waitFor(() => wished(0) === 2);
   await leader.destroy();

@@ -4,11 +4,11 @@ import { type TestContext, test } from "node:test";
 import { peersConnected } from "#sdk/site/peer-watch.ts";
 
 /** How long a page waits, ms, if its peer connects at this time. */
-async function waitedMs(t: TestContext, company: boolean, connectedAt: number): Promise<number> {
+async function waitedMs(t: TestContext, hasPeers: boolean, connectedAt: number): Promise<number> {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const stats = { peers: connectedAt === 0 ? [{}] : [] };
   let isSettled = false;
-  void peersConnected({ company, stats } as never).then(() => (isSettled = true));
+  void peersConnected({ hasPeers, stats } as never).then(() => (isSettled = true));
   for (let ms = 0; ;) {
     await new Promise(setImmediate);
     if (isSettled) return ms;
@@ -18,12 +18,12 @@ async function waitedMs(t: TestContext, company: boolean, connectedAt: number): 
   }
 }
 
-for (const [page, company, connectedAt, ms] of [
+for (const [page, hasPeers, connectedAt, ms] of [
   ["is alone", false, Number.POSITIVE_INFINITY, 0],
   ["has a peer", true, 0, 0],
   ["is dialling a peer", true, 400, 600],
   ["reaches nobody", true, Number.POSITIVE_INFINITY, 1500],
 ] as const)
   test(`a page that ${page} waits ${ms} ms for peers`, async (t) => {
-    assert.equal(await waitedMs(t, company, connectedAt), ms);
+    assert.equal(await waitedMs(t, hasPeers, connectedAt), ms);
   });

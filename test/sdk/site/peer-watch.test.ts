@@ -6,16 +6,16 @@ import { waitFor } from "../../support/wait-for.ts";
 
 test("peers are reported as they come and leave, until the watch stops", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
-  engine.company = undefined;
-  const sent: (readonly [company: boolean | undefined, isControl: boolean])[] = [];
+  engine.hasPeers = undefined;
+  const sent: (readonly [hasPeers: boolean | undefined, isControl: boolean])[] = [];
   const stop = watchPeers(engine, (...said) => sent.push(said));
   t.after(stop);
   assert.deepEqual(sent, [], "nothing is known yet");
-  engine.company = false;
+  engine.hasPeers = false;
   await waitFor(() => sent.length === 1);
-  engine.company = true;
+  engine.hasPeers = true;
   engine.emitter.emit("peer-connected", { peer: "a" });
-  engine.company = false;
+  engine.hasPeers = false;
   engine.emitter.emit("peer-disconnected", { peer: "a", reason: "left" });
   assert.deepEqual(sent, [
     [false, false],
@@ -23,7 +23,7 @@ test("peers are reported as they come and leave, until the watch stops", async (
     [false, false],
   ]);
   stop();
-  engine.company = true;
+  engine.hasPeers = true;
   engine.emitter.emit("peer-connected", { peer: "b" });
   assert.equal(sent.length, 3);
 });
@@ -31,13 +31,13 @@ test("peers are reported as they come and leave, until the watch stops", async (
 test("a ban, which is told twice, does not keep later dials from being seen", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
   const sent: (boolean | undefined)[] = [];
-  t.after(watchPeers(engine, (company) => sent.push(company)));
-  engine.company = true;
+  t.after(watchPeers(engine, (hasPeers) => sent.push(hasPeers)));
+  engine.hasPeers = true;
   engine.emitter.emit("peer-connected", { peer: "a" });
-  engine.company = undefined;
+  engine.hasPeers = undefined;
   engine.emitter.emit("peer-disconnected", { peer: "a", reason: "wrong bytes" });
   engine.emitter.emit("peer-disconnected", { peer: "a", reason: "wrong bytes" });
-  engine.company = true;
+  engine.hasPeers = true;
   await waitFor(() => sent.length === 4);
   assert.deepEqual(sent, [false, true, undefined, true]);
 });
@@ -46,11 +46,11 @@ test("who is alone at first notices a viewer that dials, but does not look for o
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const reportsAfter = (ms: number) => {
     const engine = new FakeEngine(new Map(), 1);
-    engine.company = false;
+    engine.hasPeers = false;
     const sent: (boolean | undefined)[] = [];
-    const stop = watchPeers(engine, (company) => sent.push(company));
+    const stop = watchPeers(engine, (hasPeers) => sent.push(hasPeers));
     for (let passedMs = 0; passedMs < ms; passedMs += 50) t.mock.timers.tick(50);
-    engine.company = true;
+    engine.hasPeers = true;
     t.mock.timers.tick(50);
     stop();
     return sent;
@@ -61,7 +61,7 @@ test("who is alone at first notices a viewer that dials, but does not look for o
 
 test("a control visit says nothing about the next one, also if it learns its group late", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
-  engine.company = false;
+  engine.hasPeers = false;
   const controls: boolean[] = [];
   t.after(watchPeers(engine, (_, isControl) => controls.push(isControl)));
   engine.sharing = { downloads: false, uploads: false, because: ["control-group"] };

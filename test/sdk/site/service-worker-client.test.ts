@@ -96,7 +96,7 @@ test("a page introduces itself when its engine runs, and not before", async (t) 
       manifest: MANIFEST,
       catalogue: engine.catalogue(),
       keep: false,
-      company: false,
+      hasPeers: false,
       ...TELLS,
     },
   ]);
@@ -106,19 +106,19 @@ test("a page introduces itself when its engine runs, and not before", async (t) 
 test("the Service Worker is told whether the engine has peers", async (t) => {
   const { container, workerClient, lead } = linkedPage(t);
   const engine = engineOf();
-  engine.company = undefined;
+  engine.hasPeers = undefined;
   lead(engine);
   await waitFor(() => container.ports.length === 1);
   assert.deepEqual(container.sent[0], {
     ...{ rivulet: "lead", manifest: MANIFEST, catalogue: engine.catalogue(), keep: false },
-    company: null,
+    hasPeers: null,
     ...TELLS,
   });
-  const { company } = workerEnd(container.ports[0] ?? assert.fail());
+  const { hasPeers } = workerEnd(container.ports[0] ?? assert.fail());
   workerClient.reportPeers(false);
   workerClient.reportPeers(true);
-  await waitFor(() => company.length === 2);
-  assert.deepEqual(company, [false, true]);
+  await waitFor(() => hasPeers.length === 2);
+  assert.deepEqual(hasPeers, [false, true]);
 });
 
 test("the Service Worker is told how much of a range the engine and its peers have", async (t) => {

@@ -17,8 +17,8 @@ export function nameOf(file: Resource): number {
 export class PageContent implements SimContent {
   readonly content;
   readonly geometry = Geometry.growing();
-  /** Called with the engine's `company` events. */
-  onCompany: ((hasCompany: boolean) => void) | undefined;
+  /** Called with the engine's `has-peers` events. */
+  onHasPeers: ((hasPeers: boolean) => void) | undefined;
   onAvailability: ((segments: Parameters<PeerSearch["found"]>[0]) => void) | undefined;
   readonly #host: SimHost;
   readonly #resources = new Map<Resource, number>();

@@ -64,9 +64,9 @@ export class Page {
     for (const segment of loaded.slice(-2)) this.#onLoaded(segment);
     host.onEvent = (event) => {
       if (event.type === "availability") content.onAvailability?.(event.segments);
-      if (event.type !== "company") return;
+      if (event.type !== "has-peers") return;
       this.hasMetPeer ||= event.content === content.content;
-      this.#contents.get(event.content)?.onCompany?.(event.hasCompany);
+      this.#contents.get(event.content)?.onHasPeers?.(event.hasPeers);
     };
     const observer = bytes.add({ host, visit, past, player: () => this.player });
     this.player = new SimPlayer(world.queue, host, this.#playlist, {
@@ -83,7 +83,7 @@ export class Page {
       onRequest: observer.requested,
       onLoaded: (segment) => {
         observer.loaded(segment);
-        if (this.#playlist.hasCompany && !this.player.isListed)
+        if (this.#playlist.hasPeers && !this.player.isListed)
           this.player.playedUnlisted(title.fileOf(segment));
         this.#playlist.loaded(segment);
         this.#onLoaded(segment);
@@ -125,8 +125,8 @@ export class Page {
   #offer({ title, loaded, last }: Watched): void {
     const { world, host, past } = this.#parts;
     const content = this.#newContent();
-    content.onCompany = () => {
-      content.onCompany = undefined;
+    content.onHasPeers = () => {
+      content.onHasPeers = undefined;
       world.queue.after(OPEN_WATCHED_MS, () =>
         content.addStored(loaded.map((one) => title.fileOf(one)).filter((file) => past.store.has(file))),
       );

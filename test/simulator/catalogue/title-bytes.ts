@@ -54,7 +54,7 @@ interface Holder extends ViewerParts {
 
 interface Viewer extends Holder {
   /** Who was there at each of its last requests. */
-  readonly company: Holder[][];
+  readonly present: Holder[][];
 }
 
 /** Counts the bytes of each title that peers could have sent, and attributes each byte that leaves the origin. It only observes. */
@@ -94,7 +94,7 @@ export class TitleBytes {
       index: loaded.length - 1,
       offersTitle: title === visit.title || past.watched.some((one) => one.title === title),
     });
-    const viewer: Viewer = { ...holderOf(visit.title, past.loaded), company: [] };
+    const viewer: Viewer = { ...holderOf(visit.title, past.loaded), present: [] };
     this.#viewers.set(host, viewer);
     this.#addHolder(visit.title, viewer);
     for (const { title, loaded } of past.viewed) this.#addHolder(title, holderOf(title, loaded));
@@ -115,17 +115,17 @@ export class TitleBytes {
     const file = title.fileOf(segment);
     // The player has abandoned that rendition.
     if (viewer.request && viewer.index === segment.index) viewer.played.delete(viewer.request.file);
-    viewer.company.push(
+    viewer.present.push(
       this.#holders.get(title)?.filter((other) => other !== viewer && !other.host.hasLeft) ?? [],
     );
-    if (viewer.company.length > 1 + MAX_SEGMENTS) viewer.company.shift();
+    if (viewer.present.length > 1 + MAX_SEGMENTS) viewer.present.shift();
     viewer.request = { file, holders: this.#holdersOf(viewer, segment) };
     viewer.played.add(file);
     viewer.index = segment.index;
   }
 
-  #holdersOf({ host, visit, company }: Viewer, segment: SegmentName): Holder[] | keyof typeof UNAVOIDABLE {
-    const others = [...new Set(company.flat())];
+  #holdersOf({ host, visit, present }: Viewer, segment: SegmentName): Holder[] | keyof typeof UNAVOIDABLE {
+    const others = [...new Set(present.flat())];
     if (others.length === 0) return "alone";
     if (others.every(({ index }) => index < segment.index)) return "notPlayed";
     const file = visit.title.fileOf(segment);

@@ -42,7 +42,7 @@ export class TitlePlaylist implements Playlist {
   readonly swarms: ContentId[];
   readonly predictor: ListedPredictor;
   readonly stored: number[] = [];
-  hasCompany = false;
+  hasPeers = false;
   readonly #parts: TitlePlaylistParts;
   /** Before the engine ran. */
   readonly #loaded: Resource[];
@@ -51,7 +51,7 @@ export class TitlePlaylist implements Playlist {
   #isRequesting = false;
   #announcedAt = 0;
   #isRunning = false;
-  /** Continues the lookup that waits for company, for peers or for a list. */
+  /** Continues the lookup that waits for other viewers, for their responses or for a list. */
   #onNews: (() => void) | undefined;
 
   constructor(parts: TitlePlaylistParts) {
@@ -72,8 +72,8 @@ export class TitlePlaylist implements Playlist {
       this.#search.found(segments);
       world.queue.after(0, () => this.#onNews?.());
     };
-    content.onCompany = (hasCompany) => {
-      this.hasCompany = hasCompany;
+    content.onHasPeers = (hasPeers) => {
+      this.hasPeers = hasPeers;
       this.#onNews?.();
     };
   }
@@ -132,12 +132,12 @@ export class TitlePlaylist implements Playlist {
       this.#until(isDone, endsAt, () => this.#until(() => !isWanted() || !this.#isRequesting, endsAt, list));
     };
     const query = (): void => {
-      if (!this.hasCompany) return finish();
+      if (!this.hasPeers) return finish();
       search.requested(TRACK, [file, ...this.#ahead(segment, NAMED_SEGMENTS - 1)].map(nameOf));
       const isKnown = (): boolean => this.#listed.has(file) || search.of(name) !== "unknown";
       this.#until(isKnown, Math.min(endsAt, queue.now + RESPONSE_WAIT_MS), awaitHolder);
     };
-    this.#until(() => this.hasCompany, Math.min(endsAt, this.#announcedAt + ANNOUNCE_MS), query);
+    this.#until(() => this.hasPeers, Math.min(endsAt, this.#announcedAt + ANNOUNCE_MS), query);
   }
 
   #until(holds: () => boolean, at: number, then: () => void): void {

@@ -27,7 +27,7 @@ export interface FakeBrowser {
   readonly lateTimers: (() => void)[];
   readonly locks: FakeLocks;
   /** Name of the channel of all tabs. */
-  readonly room: string;
+  readonly channel: string;
   readonly onLead: { tab: LeaderTab; over: boolean }[];
   /** Files, version and start of the engines that are created from now on. */
   next: { files: Files; version: number; starts: boolean };
@@ -48,7 +48,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
     plain: [],
     lateTimers: [],
     locks: new FakeLocks(),
-    room: tabsName({ manifest: new URL(manifest, PAGE).href }),
+    channel: tabsName({ manifest: new URL(manifest, PAGE).href }),
     onLead: [],
     next: { files: new Map([[VIDEO, VIDEO_BYTES]]), version: 1, starts: true },
     open(overrides = {}, options = {}) {

@@ -143,13 +143,13 @@ export function linkedPage(
 export function workerEnd(port: MessagePort) {
   const post = (message: ServiceWorkerMessage) => port.postMessage(message);
   const client = new RemoteFetchClient({ post });
-  const company: (boolean | undefined)[] = [];
+  const hasPeers: (boolean | undefined)[] = [];
   const available: string[] = [];
   port.onmessage = ({ data }: MessageEvent<PageMessage>) => {
-    if (data.type === "company") company.push(data.company);
+    if (data.type === "has-peers") hasPeers.push(data.hasPeers);
     else if (data.type === "available") available.push(data.availability);
     else client.receive(data);
   };
-  /** `company`: what the page reported about other viewers. */
-  return { client, post, company, available };
+  /** `hasPeers`: what the page reported about other viewers. */
+  return { client, post, hasPeers, available };
 }

@@ -4,7 +4,7 @@ import type { Client } from "#sdk/client/client.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
 import type { RivuletRequestInit } from "#sdk/client/playback.ts";
-import type { Wishes } from "#sdk/client/prefetch-hints.ts";
+import type { TabHints } from "#sdk/client/prefetch-hints.ts";
 import { addQuality, NO_QUALITY, type QualityStats } from "#sdk/client/quality/quality-stats.ts";
 import { planResponse, respond, unsatisfiable } from "#sdk/client/response.ts";
 import { NO_STATS } from "#sdk/client/stats/statistics.ts";
@@ -35,7 +35,7 @@ type Engine = Pick<
   | "used"
   | "measured"
   | "isCurrent"
-  | "company"
+  | "hasPeers"
   | "has"
   | "had"
   | "on"
@@ -56,7 +56,7 @@ export class FakeEngine implements Engine {
   readonly kept: (readonly [url: string, bytes: Uint8Array])[] = [];
   readonly usedParts: (readonly [url: string, start: number, end: number, from: string | undefined])[] = [];
   readonly stopped: string[] = [];
-  readonly wishes = new Map<object, Wishes>();
+  readonly hints = new Map<object, TabHints>();
   readonly emitter = new Emitter<RivuletEvents>();
   /** How many listeners each event has. */
   readonly listeners = new Map<keyof RivuletEvents, number>();
@@ -76,7 +76,7 @@ export class FakeEngine implements Engine {
   current = true;
   manifestNeeds = 0;
   rules: ListedFiles["rules"];
-  company: boolean | undefined = false;
+  hasPeers: boolean | undefined = false;
   /** URLs of files that are stored as a whole. */
   whole: readonly string[] = [];
   /** Bodies stop after this many bytes. */
@@ -112,9 +112,9 @@ export class FakeEngine implements Engine {
     this.emitter.emit("recovered", { state: "running" });
   }
 
-  prefetchFor(tab: object, wishes: Wishes | undefined): void {
-    if (wishes) this.wishes.set(tab, wishes);
-    else this.wishes.delete(tab);
+  prefetchFor(tab: object, hints: TabHints | undefined): void {
+    if (hints) this.hints.set(tab, hints);
+    else this.hints.delete(tab);
   }
 
   setUpload(uploads: boolean): void {

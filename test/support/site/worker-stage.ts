@@ -68,24 +68,24 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
     leaders,
     /** What was reported about leaders, in order: whether one has had other viewers. */
     hadPeers,
-    /** Opens a page that leads, and answers with `fetch`. `company`: whether there are other viewers. */
+    /** Opens a page that leads, and answers with `fetch`. `hasPeers`: whether there are other viewers. */
     lead(
       client: string,
       fetch: FetchListed = async () => undefined,
       {
         manifest = MANIFEST,
-        company = true,
+        hasPeers = true,
         waitsForPeers = false,
         busyUntil,
-        availability = company ? "all" : "none",
+        availability = hasPeers ? "all" : "none",
       }: {
         manifest?: string;
-        company?: boolean | null;
+        hasPeers?: boolean | null;
         waitsForPeers?: boolean;
         busyUntil?: Promise<unknown>;
         availability?: Availability;
       } = {},
-    ): LeadingPage & { reportPeers(company: boolean, isControl?: boolean): void } {
+    ): LeadingPage & { reportPeers(hasPeers: boolean, isControl?: boolean): void } {
       const { port1, port2 } = new MessageChannel();
       ports.push(port1);
       const post = (message: PageMessage, transfer: readonly ArrayBuffer[] = []) =>
@@ -97,7 +97,8 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
         availability,
         replies: 0,
         flush: async () => leaders.get(manifest)?.availability("", { start: 0, end: 0 }, 20_000),
-        reportPeers: (company: boolean, isControl = false) => post({ type: "company", company, isControl }),
+        reportPeers: (hasPeers: boolean, isControl = false) =>
+          post({ type: "has-peers", hasPeers, isControl }),
       };
       const server = new RemoteFetchServer({ post }, fetch);
       port1.onmessage = async ({ data }: MessageEvent<ServiceWorkerMessage>) => {
@@ -112,7 +113,7 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
         if (data.type === "ask" || data.type === "more" || data.type === "cancel") server.receive(data);
       };
       pages.open.set(client, []);
-      leaders.lead(manifest, client, port2, { company, waitsForPeers });
+      leaders.lead(manifest, client, port2, { hasPeers, waitsForPeers });
       return page;
     },
   };

@@ -12,7 +12,7 @@ import { emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
 import type { IpfsAccess, IpfsExtension } from "./extension.ts";
 import { type PlainGet, plainGet } from "./http.ts";
 import { type ListedFiles, listedFiles } from "./manifest/listed-files.ts";
-import { handOver, isForHandOver, ownRequest } from "./media/tee-segment.ts";
+import { isHttpSegment, ownRequest, teeSegment } from "./media/tee-segment.ts";
 import { removeFromWatchList } from "./media/watch-list.ts";
 import { checkManifestUrl } from "./option-checks.ts";
 import type { GivenOptions, SearchOptions } from "./options.ts";
@@ -20,7 +20,7 @@ import { pageNotes } from "./page-notes.ts";
 import type { Line, Playback, RivuletRequestInit, SegmentDetails } from "./playback.ts";
 import type { Sharing } from "./policy/sharing.ts";
 import { UploadSwitch } from "./policy/upload-switch.ts";
-import type { Wishes } from "./prefetch-hints.ts";
+import type { TabHints } from "./prefetch-hints.ts";
 import type { QualityReader } from "./quality/page-quality.ts";
 import { QualityLog } from "./quality/quality-log.ts";
 import type { QualityStats } from "./quality/quality-stats.ts";
@@ -51,7 +51,7 @@ export class Client {
   readonly #quality: QualityLog;
   readonly #upload = new UploadSwitch();
   readonly #stoppedTitles = new Set<string | undefined>();
-  readonly #wishes = new Map<object, Wishes>();
+  readonly #hints = new Map<object, TabHints>();
   #ipfs: IpfsAccess | undefined;
   #lastUrl: string | undefined;
   readonly #statsChanged = emitStats(this.#emitter, () =>
@@ -80,7 +80,7 @@ export class Client {
       debug: this.#debug,
       upload: this.#upload,
       stoppedTitles: this.#stoppedTitles,
-      wishes: this.#wishes,
+      hints: this.#hints,
       statsChanged: this.#statsChanged,
       logins: this.#logins,
       quality: this.#quality,
@@ -104,8 +104,8 @@ export class Client {
     const response = await this.#fetchListed(request && { ...request, caller: "page" });
     if (response) return response;
     if (isIpfs(absolute) && this.#options.gateways) return (await this.#openIpfs()).fetch(absolute, init);
-    if (!isForHandOver(request) || this.#hasEnded) return this.#environment.fetch(absolute, init);
-    return handOver(request, () => this.#environment.fetch(ownRequest(absolute), init), this);
+    if (!isHttpSegment(request) || this.#hasEnded) return this.#environment.fetch(absolute, init);
+    return teeSegment(request, () => this.#environment.fetch(ownRequest(absolute), init), this);
   }
 
   /** Like `fetch`, but undefined where only the origin can respond: the URL is not listed, or no first byte arrived. */
@@ -151,10 +151,10 @@ export class Client {
   }
 
   /** Replaces all that one tab wants prefetched. Undefined: the tab has closed. */
-  prefetchFor(tab: object, wishes: Wishes | undefined): void {
-    if (wishes) this.#wishes.set(tab, wishes);
-    else this.#wishes.delete(tab);
-    for (const hook of this.#session?.hooks ?? []) hook.onWishes?.(tab, wishes);
+  prefetchFor(tab: object, hints: TabHints | undefined): void {
+    if (hints) this.#hints.set(tab, hints);
+    else this.#hints.delete(tab);
+    for (const hook of this.#session?.hooks ?? []) hook.onPrefetchHints?.(tab, hints);
   }
 
   get stats(): RivuletStats {
@@ -207,7 +207,7 @@ export class Client {
   }
 
   /** Whether the page has peers, connected or being dialled. Undefined while that is unknown. */
-  get company(): boolean | undefined {
+  get hasPeers(): boolean | undefined {
     return this.#session ? this.#session.hasPeers : false;
   }
 

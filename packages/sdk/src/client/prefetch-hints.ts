@@ -6,14 +6,14 @@ import { parseUrl } from "../platform/urls.ts";
  * Something to prefetch, by its absolute URL. `named`: a file, page, folder or glob that the site's owner named. `link`:
  * the target of a link, which counts only if it is a page. `hint`: a file that the page tells the browser to prefetch.
  */
-export type Wish = readonly [kind: "named" | "link" | "hint", url: string];
+export type PrefetchHint = readonly [kind: "named" | "link" | "hint", url: string];
 
 /** What one tab wants prefetched. */
-export interface Wishes {
+export interface TabHints {
   /** The tab's URL. Each path gets a budget of its own. */
   readonly page: string;
   /** The most important first. Empty while the page needs the bandwidth itself. */
-  readonly wishes: readonly Wish[];
+  readonly hints: readonly PrefetchHint[];
 }
 
 /** What a site with a Service Worker adds. */
@@ -35,7 +35,11 @@ const MAX_NAMED = 500;
  * Puts these URLs before the ones that were named earlier.
  * @throws RivuletError `bad-option`.
  */
-export function withNamed(earlier: readonly Wish[], urls: PrefetchUrls, pageUrl: string): Wish[] {
+export function withNamed(
+  earlier: readonly PrefetchHint[],
+  urls: PrefetchUrls,
+  pageUrl: string,
+): PrefetchHint[] {
   const added = [urls].flat().map((one) => {
     // As in `include`, a glob without a slash means a file's name.
     const text = isInstance(one, URL) ? one.href : one;
@@ -50,4 +54,5 @@ export function withNamed(earlier: readonly Wish[], urls: PrefetchUrls, pageUrl:
 }
 
 /** `first`: the link that the visitor is about to open. Undefined: the page needs the bandwidth itself. */
-export type PageLinks = { readonly first: readonly Wish[]; readonly rest: readonly Wish[] } | undefined;
+export type PageLinks =
+  { readonly first: readonly PrefetchHint[]; readonly rest: readonly PrefetchHint[] } | undefined;

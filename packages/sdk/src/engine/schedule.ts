@@ -1,7 +1,7 @@
 import { checkConnections } from "./handlers/connections.ts";
 import { announceTimeoutAt, fileSwarmsWakeAt, updateFileSwarms } from "./handlers/file-swarms.ts";
 import { sendGossip } from "./handlers/gossip.ts";
-import { leaveMeetingSwarms, meetingWakeAt, reportCompany } from "./handlers/meeting.ts";
+import { leaveMeetingSwarms, meetingWakeAt, reportHasPeers } from "./handlers/meeting.ts";
 import { expireOriginSpeed } from "./handlers/origin-speed.ts";
 import { deliver, interestTimeoutAt, planContent } from "./handlers/planning.ts";
 import { updateQueries } from "./handlers/queries.ts";
@@ -50,7 +50,7 @@ function maintainSwarm(state: EngineState, isRoutine: boolean): void {
   updateFileSwarms(state);
   announceDue(state);
   dialCandidates(state);
-  reportCompany(state);
+  reportHasPeers(state);
   updateQueries(state);
   state.swarmMaintainedAt = now;
   state.swarmAt = Math.min(

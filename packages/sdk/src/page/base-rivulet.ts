@@ -9,7 +9,7 @@ import { pageNotes } from "../client/page-notes.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
 import { checkPlaylist, checkUpload } from "../client/policy/seeding-arguments.ts";
 import type { Sharing, SharingPolicy } from "../client/policy/sharing.ts";
-import { type PrefetchUrls, type Wish, withNamed } from "../client/prefetch-hints.ts";
+import { type PrefetchHint, type PrefetchUrls, withNamed } from "../client/prefetch-hints.ts";
 import { checkMeasured, type PlayerState } from "../client/quality/measured-media.ts";
 import type { RivuletState } from "../client/session/lifecycle.ts";
 import { afterSetup } from "../client/setup-wait.ts";
@@ -74,7 +74,7 @@ export class BaseRivulet {
   readonly #joining: Promise<AwakePage>;
   readonly #ready: Promise<void>;
   #joined: AwakePage | undefined;
-  #named: readonly Wish[] = [];
+  #named: readonly PrefetchHint[] = [];
   #error: RivuletError | undefined;
 
   /** @internal */
@@ -224,7 +224,7 @@ export class BaseRivulet {
   /** Whether the page has peers, connected or being dialled. Undefined while that is unknown. */
   get company(): boolean | undefined {
     const tab = this.#wantedTab;
-    return tab ? tab.company : false;
+    return tab ? tab.hasPeers : false;
   }
 
   /**
@@ -260,7 +260,7 @@ export class BaseRivulet {
     // A server that renders the page has nothing that URLs could be relative to.
     if (this.#environment.isOriginOnly && !this.#environment.pageUrl) return;
     this.#named = withNamed(this.#named, urls, this.#environment.pageUrl);
-    this.#joined?.sendWishes();
+    this.#joined?.sendHints();
   }
 
   /** Current stats: bytes by source, by peer and by resource. */

@@ -1,6 +1,6 @@
 import { second } from "../base/time.ts";
 import { fixedWaitMs } from "../client/deadlines.ts";
-import { SYMPTOMS, type Symptoms } from "../page/advice/trigger.ts";
+import { ADVICE_TRIGGER, type AdviceTrigger } from "../page/advice/trigger.ts";
 import { html } from "../platform/dom.ts";
 import type { Advice } from "../protocol/advice/causes.ts";
 import { createContext, type Listen, type PanelSource, shortPeer } from "./context.ts";
@@ -55,8 +55,8 @@ export function openPanel(
     ...parts.map(({ element }) => element),
     log.element,
   );
-  const symptoms = (source as { readonly [SYMPTOMS]?: Symptoms })[SYMPTOMS];
-  const isPatient = fixedWaitMs(symptoms?.page.options ?? {}) !== undefined;
+  const trigger = (source as { readonly [ADVICE_TRIGGER]?: AdviceTrigger })[ADVICE_TRIGGER];
+  const isPatient = fixedWaitMs(trigger?.page.options ?? {}) !== undefined;
   let mistakes: readonly Advice[] = [];
   const draw = () => {
     const { state, stats, sharing, error } = source;
@@ -67,7 +67,7 @@ export function openPanel(
     for (const part of parts) part.update({ state, stats, sharing, found, isPatient });
   };
   const update = () => {
-    void symptoms?.look().then((found) => {
+    void trigger?.look().then((found) => {
       const isChanged = found.length + mistakes.length > 0;
       mistakes = found;
       if (isChanged) draw();
@@ -99,7 +99,7 @@ export function openPanel(
     on("stats", requestUpdate);
     on("problem", health.addProblem);
     log.follow(on);
-    symptoms?.problems.forEach(health.addProblem);
+    trigger?.problems.forEach(health.addProblem);
     if (source.error) health.addProblem(source.error);
     requestUpdate();
     const polling = setInterval(requestUpdate, POLL_EVERY_MS);

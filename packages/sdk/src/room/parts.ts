@@ -76,9 +76,9 @@ export class Outbox {
     this.#lanes.set(key, lane);
     lane.messages++;
     addTo(this.#queuedBytes, to, cost);
-    const handedOver = lane.turn.then(() => this.#sendParts(lane, message, options));
-    lane.turn = handedOver.catch(() => undefined);
-    const sent = handedOver
+    const queued = lane.turn.then(() => this.#sendParts(lane, message, options));
+    lane.turn = queued.catch(() => undefined);
+    const sent = queued
       .then((parts) => Promise.all(parts))
       .finally(() => {
         addTo(this.#queuedBytes, to, -cost);

@@ -1,5 +1,5 @@
 import { second } from "../base/time.ts";
-import type { PageLinks, Wish } from "../client/prefetch-hints.ts";
+import type { PageLinks, PrefetchHint } from "../client/prefetch-hints.ts";
 import { listen } from "../platform/abort.ts";
 import { guarded } from "../platform/guard.ts";
 
@@ -50,7 +50,7 @@ export function watchLinks(
     for (const link of links) viewport.observe(link);
     const rank = (link: Link) => (link.matches("link,[rel~=next]") ? 0 : visible.has(link) ? 1 : 2);
     const ranked = [0, 1, 2].flatMap((one) => links.filter((link) => rank(link) === one));
-    report({ first: wishesOf(pointedAt ? [pointedAt] : []), rest: wishesOf(ranked) });
+    report({ first: hintsOf(pointedAt ? [pointedAt] : []), rest: hintsOf(ranked) });
   };
   const schedule = () => {
     if (isScheduled) return;
@@ -95,15 +95,15 @@ function isBusy(): boolean {
   );
 }
 
-function wishesOf(links: readonly Link[]): Wish[] {
-  const wishes = new Map<string, Wish>();
+function hintsOf(links: readonly Link[]): PrefetchHint[] {
+  const hints = new Map<string, PrefetchHint>();
   const [here] = location.href.split("#");
   for (const link of links) {
     // That of an SVG link is not a string, and is skipped.
     const [url = ""] = String(link.href).split("#");
-    if (wishes.size >= MAX_LINKS) break;
+    if (hints.size >= MAX_LINKS) break;
     if (url.startsWith(`${location.origin}/`) && url !== here && !link.closest(EXCLUDED))
-      wishes.set(url, [link.matches("link[rel~=prefetch]") ? "hint" : "link", url]);
+      hints.set(url, [link.matches("link[rel~=prefetch]") ? "hint" : "link", url]);
   }
-  return [...wishes.values()];
+  return [...hints.values()];
 }

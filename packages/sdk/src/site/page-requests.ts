@@ -35,7 +35,7 @@ export async function watchPageRequests(
   const stops = [
     watchLargeLoads((url) => announced.add(url)),
     // Resource Timing hides the size of another origin's file, so nothing else notices its end.
-    observeTimings(({ name }) => sizeOf(name) >= LARGE_FILE_BYTES && visit.symptoms?.lookSoon(), {
+    observeTimings(({ name }) => sizeOf(name) >= LARGE_FILE_BYTES && visit.adviceTrigger?.lookSoon(), {
       buffered: false,
     }),
   ];

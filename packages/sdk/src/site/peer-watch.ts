@@ -2,7 +2,7 @@ import { second } from "../base/time.ts";
 import type { Client } from "../client/client.ts";
 import { sleep } from "../platform/timers.ts";
 
-/** `company` also changes without an event: when a dial fails, and when it becomes known for the first time. */
+/** `hasPeers` also changes without an event: when a dial fails, and when it becomes known for the first time. */
 const POLL_EVERY_MS = second / 20;
 /** When viewers arrive together, the first has no peers initially, and is dialled while its files are still loading. */
 const ALONE_POLLS = (5 * second) / POLL_EVERY_MS;
@@ -13,18 +13,18 @@ const CONNECT_TIMEOUT_MS = 1.5 * second;
 const BITFIELD_MS = second / 5;
 
 /** Settles when a request can find the peers that are being dialled. A compressed response that begins without them stays so. */
-export async function peersConnected(engine: Pick<Client, "company" | "stats">): Promise<void> {
-  const isPending = () => engine.company !== false && engine.stats.peers.length === 0;
+export async function peersConnected(engine: Pick<Client, "hasPeers" | "stats">): Promise<void> {
+  const isPending = () => engine.hasPeers !== false && engine.stats.peers.length === 0;
   if (!isPending()) return;
   for (let ms = 0; ms < CONNECT_TIMEOUT_MS && isPending(); ms += POLL_EVERY_MS) await sleep(POLL_EVERY_MS);
   if (engine.stats.peers.length > 0) await sleep(BITFIELD_MS);
 }
 
 /** Whether the signaling server names a peer. */
-export async function hasCompany(engine: Pick<Client, "company">): Promise<boolean> {
-  for (let ms = 0; ms < CONNECT_TIMEOUT_MS && engine.company === undefined; ms += POLL_EVERY_MS)
+export async function awaitHasPeers(engine: Pick<Client, "hasPeers">): Promise<boolean> {
+  for (let ms = 0; ms < CONNECT_TIMEOUT_MS && engine.hasPeers === undefined; ms += POLL_EVERY_MS)
     await sleep(POLL_EVERY_MS);
-  return engine.company === true;
+  return engine.hasPeers === true;
 }
 
 export function isControlVisit({ sharing }: Pick<Client, "sharing">): boolean {
@@ -32,11 +32,11 @@ export function isControlVisit({ sharing }: Pick<Client, "sharing">): boolean {
 }
 
 /**
- * Reports whether the engine has peers (`company`), as soon as that is known and whenever it changes. A visit of the control group says nothing about the next one. Returns
+ * Reports whether the engine has peers, as soon as that is known and whenever it changes. A visit of the control group says nothing about the next one. Returns
  * a function that stops it.
  */
 export function watchPeers(
-  engine: Pick<Client, "company" | "sharing" | "on" | "stats">,
+  engine: Pick<Client, "hasPeers" | "sharing" | "on" | "stats">,
   onChange: (hasPeers: boolean | undefined, isControl: boolean) => void,
 ): () => void {
   const peers = new Set(engine.stats.peers.map(({ peer }) => peer));
@@ -46,7 +46,7 @@ export function watchPeers(
   let timer: ReturnType<typeof setTimeout> | undefined;
   const check = () => {
     clearTimeout(timer);
-    const hasPeers = engine.company;
+    const hasPeers = engine.hasPeers;
     const isControl = isControlVisit(engine);
     if (hasPeers !== reported || isControl !== wasControl) onChange(hasPeers, isControl);
     wasControl = isControl;

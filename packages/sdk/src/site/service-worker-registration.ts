@@ -8,7 +8,7 @@ import { loadUnderCsp } from "./csp.ts";
 import { queueRegistration } from "./registration-queue.ts";
 import type { ToServiceWorker } from "./service-worker/messages.ts";
 import { callServiceWorker } from "./service-worker-call.ts";
-import { handOverToSiteServiceWorker } from "./service-worker-yield.ts";
+import { yieldToSiteServiceWorker } from "./service-worker-yield.ts";
 
 /** How long to wait for a Service Worker's reply, or for the script of one that is being registered. */
 const REPLY_TIMEOUT_MS = second;
@@ -43,7 +43,7 @@ async function register({ container, url, mayStore, startedMedia }: ServiceWorke
     });
     // Browsers forbid Service Workers where they forbid storage, which the engine reports.
     if (!registration) return false;
-    handOverToSiteServiceWorker({ container, registration, onSiteWorker: siteWorkerStays });
+    yieldToSiteServiceWorker({ container, registration, onSiteWorker: siteWorkerStays });
     const ready = await Promise.race([container.ready, installationFailed(registration, url)]);
     if (!ready) {
       // The site registered its own concurrently, and Rivulet's refused to replace it.

@@ -12,7 +12,7 @@ import { callServiceWorker } from "./service-worker-call.ts";
 /** A Service Worker that calls `skipWaiting` has taken over by then. */
 const SKIPS_WAITING_WITHIN_MS = second;
 
-interface Handover {
+interface YieldParts {
   readonly container: ServiceWorkerContainer;
   readonly registration: ServiceWorkerRegistration;
   /** Gets the URL of the site's Service Worker. */
@@ -20,14 +20,14 @@ interface Handover {
 }
 
 /** Activates the site's own Service Worker when any page registers it after Rivulet's, now or later. */
-export function handOverToSiteServiceWorker(handover: Handover): void {
+export function yieldToSiteServiceWorker(parts: YieldParts): void {
   // If it fails, the site's Service Worker becomes active when the site's tabs are closed.
-  const check = () => void handOver(handover).catch(() => undefined);
-  handover.registration.addEventListener("updatefound", check);
+  const check = () => void activateWaiting(parts).catch(() => undefined);
+  parts.registration.addEventListener("updatefound", check);
   check();
 }
 
-async function handOver({ container, registration, onSiteWorker }: Handover): Promise<void> {
+async function activateWaiting({ container, registration, onSiteWorker }: YieldParts): Promise<void> {
   const worker = registration.installing ?? registration.waiting;
   if (!worker || hasRivuletName(worker)) return;
   if (worker.state === "installing")

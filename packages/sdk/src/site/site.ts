@@ -14,7 +14,7 @@ import { deferred } from "../platform/timers.ts";
 import { parseUrl } from "../platform/urls.ts";
 import type { Advice } from "../protocol/advice/causes.ts";
 import { earlyScript } from "./early/link.ts";
-import { takeOver } from "./early/transfer.ts";
+import { transfer } from "./early/transfer.ts";
 import { elementServer } from "./elements/elements.ts";
 import { announcePlayer } from "./elements/marked-players.ts";
 import { adoptFromHttpCache } from "./http-cache.ts";
@@ -23,7 +23,7 @@ import { adviceOnMissedFiles, type PageRequests } from "./missed-files.ts";
 import { watchNativeHls } from "./native-hls-loader.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { watchPageRequests } from "./page-requests.ts";
-import { hasCompany, peersConnected, watchPeers } from "./peer-watch.ts";
+import { awaitHasPeers, peersConnected, watchPeers } from "./peer-watch.ts";
 import { forPlayer } from "./played-files.ts";
 import { personalLoads, reportPageLoads } from "./seeding/page-loads.ts";
 import { ServiceWorkerClient } from "./service-worker-client.ts";
@@ -109,7 +109,7 @@ export class Site implements TabPage {
       if (!worker || tab.state !== "running") return;
       stops.push(watchPeers(tab.engine, worker.reportPeers.bind(worker)));
       const leading = { tab, worker, storeBytes: this.#storeBytes };
-      earlyScript()?.lead({ ...leading, takeOver: (download) => takeOver(download, leading) });
+      earlyScript()?.lead({ ...leading, transfer: (download) => transfer(download, leading) });
     });
     return () => {
       for (const stop of stops) stop?.();
@@ -162,7 +162,9 @@ export class Site implements TabPage {
         const worker = this.#serviceWorker?.worker;
         if (!worker) return;
         // A page that has waited is woken by a peer.
-        const hasPeers = this.#leader ? await hasCompany(this.#leader.engine) : visit.waiting !== undefined;
+        const hasPeers = this.#leader
+          ? await awaitHasPeers(this.#leader.engine)
+          : visit.waiting !== undefined;
         await announcePlayer(player, { url, manifest, mirrors, hasPeers }, worker);
       },
       serviceWorker: () => this.#serviceWorker?.worker,

@@ -8,7 +8,7 @@ import {
   type SegmentHolder,
   type SegmentInit,
 } from "#sdk/client/media/segment-copy.ts";
-import { handOver } from "#sdk/client/media/tee-segment.ts";
+import { teeSegment } from "#sdk/client/media/tee-segment.ts";
 import { guardedSource } from "#sdk/video/players/guarded-source.ts";
 import { copying } from "#sdk/video/players/hls-copy.ts";
 import { fullTest } from "#test/support/full.ts";
@@ -36,7 +36,7 @@ const WAYS: Record<string, (t: TestContext, exchange: Exchange) => Promise<unkno
     return (await fetchAndCopy(URL, initOf(range), holderOf(response, onCopy, bypassed))).arrayBuffer();
   },
   async "an engine"(_t, { range = null, response, onCopy, bypassed }) {
-    const handed = await handOver({ url: URL, range, playback }, async () => response, {
+    const handed = await teeSegment({ url: URL, range, playback }, async () => response, {
       keep: (_url, bytes, details) => onCopy(bytes, details),
       bypassed,
     });

@@ -22,8 +22,8 @@ function lists(visitor: Visitor, content: ContentId, first = 0, count = 0) {
   return visitor.input({ type: "candidates", content, candidates, intervalMs: 120_000 });
 }
 
-function company({ effects }: Visitor): boolean[] {
-  return of(effects, "event").flatMap(({ event }) => (event.type === "company" ? [event.hasCompany] : []));
+function hasPeersEvents({ effects }: Visitor): boolean[] {
+  return of(effects, "event").flatMap(({ event }) => (event.type === "has-peers" ? [event.hasPeers] : []));
 }
 
 function swarmsOf({ effects }: Visitor, type: "announce" | "leave" | "dial"): ContentId[] {
@@ -119,35 +119,35 @@ test("a segment waits for the announce, and goes to the origin when that lists n
   assert.deepEqual(of(viewer.requests(title, SEGMENT, true), "fetch-origin"), []);
   assert.equal(viewer.engine.hasPeers(title.content, viewer.now), undefined);
   assert.equal(of(lists(viewer, TITLE), "fetch-origin").length, 1);
-  assert.deepEqual([viewer.engine.hasPeers(title.content, viewer.now), company(viewer)], [false, []]);
+  assert.deepEqual([viewer.engine.hasPeers(title.content, viewer.now), hasPeersEvents(viewer)], [false, []]);
 });
 
-test("there is company from the start of a dial in either direction, until it fails", () => {
+test("there are peers from the start of a dial in either direction, until it fails", () => {
   const [dialling, dialled] = [online(1), online(2)];
   for (const viewer of [dialling, dialled]) viewer.opensTitle(TITLE);
   lists(dialling, TITLE, 2, 1);
   dialled.input({ type: "offered", peer: dialling.id, content: TITLE });
-  assert.deepEqual([company(dialling), company(dialled)], [[true], [true]]);
+  assert.deepEqual([hasPeersEvents(dialling), hasPeersEvents(dialled)], [[true], [true]]);
   dialling.input({ type: "disconnected", peer: dialled.id });
   dialled.wait(15_000);
-  for (const viewer of [dialling, dialled]) assert.deepEqual(company(viewer), [true, false]);
+  for (const viewer of [dialling, dialled]) assert.deepEqual(hasPeersEvents(viewer), [true, false]);
 });
 
-test("company lasts through the handshake until the last peer has left, and the swarm is then announced again", () => {
+test("a page has peers through the handshake until the last peer has left, and the swarm is then announced again", () => {
   const viewer = online();
   const { content } = viewer.opensTitle(TITLE);
   lists(viewer, TITLE);
   const others = joinedBy(viewer, 2);
   assert.equal(viewer.engine.hasPeers(content, viewer.now), true);
   for (const { id } of others) {
-    assert.deepEqual(company(viewer), [true]);
+    assert.deepEqual(hasPeersEvents(viewer), [true]);
     viewer.input({ type: "disconnected", peer: id });
   }
-  assert.deepEqual(company(viewer), [true, false]);
+  assert.deepEqual(hasPeersEvents(viewer), [true, false]);
   assert.equal(of(viewer.wait(1000), "announce")[0]?.content, TITLE);
 });
 
-test("peers that were connected before are company for each other just while they are in the same swarm", () => {
+test("peers that were connected before count for each other just while they are in the same swarm", () => {
   const both = [online(1), online(2)] as const;
   const [early, late] = both;
   const site = deployment(file("script", 4));
@@ -156,11 +156,11 @@ test("peers that were connected before are company for each other just while the
   early.opensTitle(TITLE);
   const { content } = late.opensTitle(OTHER);
   exchange(both, 4);
-  assert.deepEqual(both.map(company), [[], []]);
+  assert.deepEqual(both.map(hasPeersEvents), [[], []]);
   late.input({ type: "meet", content, swarms: [TITLE] });
   exchange(both, 1);
-  assert.deepEqual(both.map(company), [[true], [true]]);
+  assert.deepEqual(both.map(hasPeersEvents), [[true], [true]]);
   late.input({ type: "content-removed", content });
   exchange(both, 1);
-  assert.deepEqual(company(early), [true, false]);
+  assert.deepEqual(hasPeersEvents(early), [true, false]);
 });

@@ -137,14 +137,14 @@ test("a title that is played again requests peers immediately, and dials them", 
   assert.equal(of(lists(seeder, WATCHED, 10), "dial").length, 1);
 });
 
-test("an accepted offer is company for its watched title alone, and no segment of the played one waits for it", () => {
+test("an accepted offer is a peer for its watched title alone, and no segment of the played one waits for it", () => {
   const seeder = online(1);
   const [played, { content }] = [seeder.opensTitle(PLAYED), hasWatched(seeder, WATCHED)];
   hasWatched(seeder, EARLIER);
   lists(seeder, PLAYED);
   assert.deepEqual(
     of(offer(seeder, 2, WATCHED), "event").map(({ event }) => event),
-    [{ type: "company", content, hasCompany: true }],
+    [{ type: "has-peers", content, hasPeers: true }],
   );
   seeder.input({ type: "connected", peer: peerNo(2) });
   seeder.learns(played, NEW);

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { pageNotes } from "#sdk/client/page-notes.ts";
 import { statsOf } from "#sdk/client/stats/statistics.ts";
-import { isSharing, Symptoms } from "#sdk/page/advice/trigger.ts";
+import { AdviceTrigger, isSharing } from "#sdk/page/advice/trigger.ts";
 
 test("a page that only uploads is sharing, and one with a single lucky segment is not", () => {
   const exchanges = [{ uploadedBytes: 5e6 }, { peerBytes: 5e6 }, { peerBytes: 1e6 }, {}];
@@ -26,15 +26,15 @@ test("a short video is no page's main video once the adapter has run, although i
   const load = t.mock.fn(async () => ({ advise: async () => [] }));
   const stopping = new AbortController();
   t.after(() => stopping.abort());
-  const symptoms = new Symptoms(
+  const trigger = new AdviceTrigger(
     { stats: statsOf({}), lists: () => false, on() {} } as never,
     { options: { signal: "wss://signal.example" }, version: VERSION, hasPlayer: false },
     { load, signal: stopping.signal },
   );
-  await symptoms.look();
+  await trigger.look();
   assert.equal(load.mock.callCount(), 1);
   pageNotes().hlsAt = 0;
-  await symptoms.look();
+  await trigger.look();
   assert.equal(load.mock.callCount(), 1);
 });
 
@@ -48,7 +48,7 @@ test("a page without signaling looks for the cause from 4 MiB, and with `patienc
   t.after(() => stopping.abort());
   const looks = async (bytes: number, options = {}) => {
     const load = t.mock.fn(async () => ({ advise: async () => [] }));
-    await new Symptoms(
+    await new AdviceTrigger(
       {
         stats: { ...statsOf({}), originBytes: bytes, tracker: "down" },
         lists: () => false,

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { MIB, toBase64Url } from "#sdk/base/bytes.ts";
 import type { GivenOptions } from "#sdk/client/options.ts";
-import type { Obstacle } from "#sdk/page/blocking-cause.ts";
+import type { BlockingCause } from "#sdk/page/blocking-cause.ts";
 import { reportLargeLoad } from "#sdk/page/large-loads.ts";
 import { WaitingPage } from "#sdk/page/presence/waiting-page.ts";
 import { pageShared } from "#sdk/platform/page-shared.ts";
@@ -34,7 +34,7 @@ async function open(
 ) {
   const sent: ClientMessage[] = [];
   const requested: string[] = [];
-  const events = { wakes: 0, obstacles: [] as Obstacle[] };
+  const events = { wakes: 0, obstacles: [] as BlockingCause[] };
   let socket: { onmessage?(event: { data: string }): Promise<void> } | undefined;
   let onEntries: ((list: object) => void) | undefined;
   replaceFor(t, globalThis, {

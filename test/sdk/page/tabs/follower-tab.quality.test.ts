@@ -18,9 +18,9 @@ async function closeFollower(t: TestContext, stats: typeof NO_STATS) {
   const follower = open({ quality });
   await follower.ready;
   follower.prefetch(VIDEO);
-  await waitFor(() => engine.wishes.size > 0);
+  await waitFor(() => engine.hints.size > 0);
   await follower.destroy();
-  await waitFor(() => engine.wishes.size === 0);
+  await waitFor(() => engine.hints.size === 0);
   return engine;
 }
 

@@ -33,7 +33,7 @@ test("a follower adopts, and learns what is cached and current, through the lead
   await open().ready;
   const [engine] = engines;
   assert.ok(engine);
-  Object.assign(engine, { whole: [VIDEO], current: false, company: true });
+  Object.assign(engine, { whole: [VIDEO], current: false, hasPeers: true });
   const follower = open();
   await follower.ready;
   assert.equal(await follower.adopt("/video.bin", VIDEO_BYTES.slice(0, 5), 7), 5);
@@ -162,10 +162,10 @@ test("events reach followers, each once, whether they listened before there was 
 
 test("a follower that greets twice, as one does that took its leader to sleep, hears each event once", async (t) => {
   const browser = openBrowser(t);
-  const room = new BroadcastChannel(browser.room);
-  t.after(() => room.close());
+  const channel = new BroadcastChannel(browser.channel);
+  t.after(() => channel.close());
   const greetings: { readonly type: string }[] = [];
-  room.onmessage = ({ data }) => data.type === "hello" && greetings.push(data);
+  channel.onmessage = ({ data }) => data.type === "hello" && greetings.push(data);
   await browser.open().ready;
   greetings.length = 0;
   const follower = browser.open();
@@ -175,7 +175,7 @@ test("a follower that greets twice, as one does that took its leader to sleep, h
   const [engine] = browser.engines;
   assert.ok(engine);
   await waitFor(() => engine.listeners.get("piece") === 1);
-  for (const greeting of greetings) room.postMessage(greeting);
+  for (const greeting of greetings) channel.postMessage(greeting);
   assert.deepEqual(await bytesIn(await follower.fetch("/video.bin")), VIDEO_BYTES);
   assert.equal(engine.listeners.get("piece"), 1);
   engine.emitter.emit("piece", { path: "a", bytes: 1, source: { from: "store" } });

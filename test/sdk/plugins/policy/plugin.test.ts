@@ -64,7 +64,7 @@ test("a page that is off, outside the share or a control visit is in no swarm, u
   }
 });
 
-test("a dry run announces, is told of nobody, refuses offers, and is the reason only in company", () => {
+test("a dry run announces, is told of nobody, refuses offers, and is the reason only with other viewers", () => {
   const { policy, joined, sent, received, respond, offer } = stage({ mode: "dry-run" });
   assert.deepEqual(joined.get(TITLE), { want: 0, complete: false, free: 0 });
   respond(TITLE, 1);
@@ -75,7 +75,7 @@ test("a dry run announces, is told of nobody, refuses offers, and is the reason 
   assert.deepEqual([sent, received], [[{ type: "refuse" }], []]);
 });
 
-test("the viewers of a watched title are no company for the page's own", () => {
+test("the viewers of a watched title are no peers for the page's own", () => {
   const { policy, tracker, respond } = stage();
   for (const isWatched of [true, false]) {
     tracker.announce(TRACK, { ...ANNOUNCE, ...(isWatched && { watched: true }) });

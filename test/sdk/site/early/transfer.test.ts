@@ -4,7 +4,7 @@ import type { Availability } from "#sdk/client/responses/adoption.ts";
 import { sleep } from "#sdk/platform/timers.ts";
 import { Download } from "#sdk/site/early/download.ts";
 import type { Leading } from "#sdk/site/early/link.ts";
-import { takeOver } from "#sdk/site/early/transfer.ts";
+import { transfer } from "#sdk/site/early/transfer.ts";
 import { bytesOf, deferred, PIECE_BYTES } from "../../../support/client/sample.ts";
 import { bytesIn } from "../../../support/client/site.ts";
 import { useVirtualTime } from "../../../support/client/virtual-time.ts";
@@ -35,7 +35,7 @@ async function stage(t: TestContext, bytes: Uint8Array, peersEnd = bytes.length)
   };
   const tab = { engine, report: () => undefined };
   const worker = { isControlled: true, cached: () => undefined };
-  const decided = takeOver(download, { tab, worker, storeBytes: sizeBytes } as unknown as Leading);
+  const decided = transfer(download, { tab, worker, storeBytes: sizeBytes } as unknown as Leading);
   return { network, download, decided, resume: resumed.resolve };
 }
 
@@ -46,7 +46,7 @@ test("a slow response is not cancelled for peers that lack its last byte", async
   resume();
   assert.ok(Buffer.from(await bytesIn(download.response)).equals(bytes));
   await decided;
-  assert.deepEqual([download.isTakenOver, network.requests.length], [false, 1]);
+  assert.deepEqual([download.isTransferred, network.requests.length], [false, 1]);
 });
 
 test("if the engine fails after a takeover, the origin continues the file", async (t) => {

@@ -147,7 +147,7 @@ test("a link leads to its page's files but not to its HTML, for one request of t
   await rivulet.ready;
   rivulet.client.prefetchFor(
     {},
-    { page: origin.url, wishes: ["other", "next"].map((path) => ["link", `${origin.url}/${path}`]) },
+    { page: origin.url, hints: ["other", "next"].map((path) => ["link", `${origin.url}/${path}`]) },
   );
   await waitFor(() => rivulet.has("/model.glb") && rivulet.has("/app.js"));
   assert.deepEqual([rivulet.has("/next.html"), fileRequests().map(({ path }) => path)], [false, [table]]);
@@ -191,7 +191,7 @@ test("with a split manifest, a link loads the parts that list its page's files, 
   for (const name of names)
     await holder.rivulet.adopt(`/${name}`, await bytesIn(await holder.rivulet.fetch(`/${name}`)));
   await bytesIn(await reader.rivulet.fetch("/a.png"));
-  reader.rivulet.client.prefetchFor({}, { page: origin.url, wishes: [["link", `${origin.url}/next`]] });
+  reader.rivulet.client.prefetchFor({}, { page: origin.url, hints: [["link", `${origin.url}/next`]] });
   await waitFor(() => reader.rivulet.has("/e.png"));
   assert.equal(reader.plain.filter((path) => path.startsWith("/rivulet-parts/")).length, 5);
 });

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Wish, withNamed } from "#sdk/client/prefetch-hints.ts";
+import { type PrefetchHint, withNamed } from "#sdk/client/prefetch-hints.ts";
 import { filesOf } from "#sdk/site/prefetch/page-files.ts";
 
 const SITE = "https://site.example/";
 
-/** The paths that a wish names, or else those that it looks up in the route table, on a site with these files. */
-function found([kind, path]: Wish, files: string) {
+/** The paths that a hint names, or else those that it looks up in the route table, on a site with these files. */
+function found([kind, path]: PrefetchHint, files: string) {
   const listed = files.split(" ").map((one) => SITE + one);
-  const [wish = assert.fail()] =
+  const [hint = assert.fail()] =
     kind === "named" ? withNamed([], path, SITE) : [[kind, SITE + path] as const];
-  const { urls, routes } = filesOf(wish, { lists: (url) => listed.includes(url), urls: () => listed });
+  const { urls, routes } = filesOf(hint, { lists: (url) => listed.includes(url), urls: () => listed });
   return (kind === "link" ? [...urls, ...routes] : urls).map((url) => url.slice(SITE.length)).join(" ");
 }
 

@@ -40,7 +40,7 @@ test("prefetching pauses while pieces of the page's own files arrive, and while 
     }
     return fetching;
   };
-  prefetcher.want({}, { page: "https://site.example/", wishes: [["named", NEXT]] });
+  prefetcher.want({}, { page: "https://site.example/", hints: [["named", NEXT]] });
   assert.deepEqual(await after(100), [NEXT]);
   for (let piece = 0; piece < 5; piece++) {
     prefetcher.onPiece("https://site.example/own.glb", 1, false);

@@ -111,7 +111,7 @@ test("a download continues from the origin when the leader tab is left", async (
 for (const breaksAt of [100, PIECE_BYTES, PIECE_BYTES + 100])
   test(`a download whose connection breaks at byte ${breaksAt} resumes when the origin is back`, async (t) => {
     const { lead, click, network, timerOf } = stage(t);
-    lead("page", undefined, { company: false });
+    lead("page", undefined, { hasPeers: false });
     network.breaksAt = breaksAt;
     const { response, state } = await click();
     network.answer = async () => new Response(null, { status: 503 });
@@ -125,7 +125,7 @@ for (const breaksAt of [100, PIECE_BYTES, PIECE_BYTES + 100])
 
 test("a download fails rather than continue with another version of its file", async (t) => {
   const { lead, click, network } = stage(t);
-  lead("page", undefined, { company: false });
+  lead("page", undefined, { hasPeers: false });
   network.breaksAt = PIECE_BYTES + 100;
   const { response, state } = await click();
   Object.assign(network, { bytes: VIDEO_BYTES.map((byte) => ~byte), breaksAt: Number.POSITIVE_INFINITY });
@@ -135,7 +135,7 @@ test("a download fails rather than continue with another version of its file", a
 
 test("cancelling a download cancels its request to the origin", async (t) => {
   const { lead, click, network } = stage(t);
-  lead("page", undefined, { company: false });
+  lead("page", undefined, { hasPeers: false });
   const { response, state } = await click();
   await response.body?.cancel();
   await waitFor(() => network.requests[0]?.cancelled);
@@ -144,7 +144,7 @@ test("cancelling a download cancels its request to the origin", async (t) => {
 
 test("a file that nobody has is streamed only if the store has room to seed it", async (t) => {
   const { lead, click, network } = stage(t);
-  const page = lead("page", undefined, { company: false });
+  const page = lead("page", undefined, { hasPeers: false });
   assert.equal((await click({ storeBytes: VIDEO_BYTES.length - 1 })).state(), "declined");
   assert.equal(network.requests.length, 0);
   await bytesOf((await click({ storeBytes: VIDEO_BYTES.length })).response);
@@ -198,13 +198,13 @@ test("only the request that a page announced is a download, once and for a short
   assert.deepEqual([navigate(second.url), second.state()], [undefined, "declined"]);
 });
 
-for (const [what, company, requests] of [
+for (const [what, hasPeers, requests] of [
   ["when the origin is too slow", true, 2],
   ["for a file that nobody has", false, 0],
 ] as const)
   test(`Firefox sends its own request ${what}`, async (t) => {
     const { lead, click, network } = stage(t, FIREFOX);
-    lead("page", engine(), { company });
+    lead("page", engine(), { hasPeers });
     Object.assign(network, { waitsAt: 0, resume: NEVER });
     const { response, state } = await click();
     assert.deepEqual([response.status, response.headers.get("location"), state()], [307, VIDEO, "declined"]);

@@ -174,18 +174,18 @@ test("pages without pending requests are not polled", async (t) => {
 
 test("a leader whose peers have left is not taken to be alone; the next one is, if no peer comes", async (t) => {
   const { lead, hadPeers } = openWorker(t);
-  const page = lead("a", undefined, { company: null });
+  const page = lead("a", undefined, { hasPeers: null });
   page.reportPeers(false);
   page.reportPeers(true);
   page.reportPeers(false);
   await waitFor(() => hadPeers.length === 3);
-  lead("b", undefined, { company: false });
+  lead("b", undefined, { hasPeers: false });
   assert.deepEqual(hadPeers, [false, true, true, false]);
 });
 
 test("a control visit is not recorded as alone, and takes it back if it was", async (t) => {
   const { lead, hadPeers } = openWorker(t);
-  const page = lead("a", undefined, { company: null });
+  const page = lead("a", undefined, { hasPeers: null });
   page.reportPeers(false, true);
   page.reportPeers(false);
   page.reportPeers(false, true);

@@ -29,7 +29,7 @@ async function stage(t: TestContext) {
     const port = { postMessage: ({ type }: { type: string }) => type === "loaded" && loaded.push(page) };
     routes.of(page).manifests.update(MANIFEST, catalogue);
     routes.of(page).leaders.lead(MANIFEST, page, Object.assign(port, { close: t.mock.fn() }) as never, {
-      company: true,
+      hasPeers: true,
       waitsForPeers: false,
     });
   }

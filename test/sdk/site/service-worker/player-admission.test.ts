@@ -19,7 +19,7 @@ function stage(t: TestContext) {
 test("a lone visitor's player is left to the browser at once, with an engine and without", (t) => {
   const { admission, lead } = stage(t);
   assert.equal(admission.mayAdmit({ ...film, isOptedIn: true }), false);
-  lead("a", undefined, { company: false });
+  lead("a", undefined, { hasPeers: false });
   admission.expectPeers(MANIFEST);
   assert.equal(admission.mayAdmit({ ...film, isOptedIn: true }), false);
 });

@@ -260,7 +260,7 @@ test("peers that connect before the network responds take over the request", asy
   const asking = ask({ range: "bytes=100-" });
   await waitFor(() => network.requests.length === 1);
   network.delay = Promise.resolve();
-  const page = lead("a", engine(VIDEO_BYTES, listed), { company: null, availability: "all" });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { hasPeers: null, availability: "all" });
   await settled();
   assert.equal(network.requests[0]?.signal?.aborted, false, "it is not known whether there are any");
   page.reportPeers(true);
@@ -317,7 +317,7 @@ test("a page without other viewers does not take over what the network is asked 
   network.delay = delay.promise;
   const asking = ask();
   await waitFor(() => network.requests.length === 1);
-  const page = lead("a", engine(VIDEO_BYTES, listed), { company: false });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { hasPeers: false });
   await settled();
   delay.resolve();
   assert.deepEqual(await bytesIn((await asking).response), VIDEO_BYTES);
@@ -346,7 +346,7 @@ test("a download is given up without peers too, where the store has all of the r
   const body = readerOf((await ask()).response);
   await body.atLeast(80_000);
   const page = lead("a", engine(VIDEO_BYTES, listed), {
-    company: false,
+    hasPeers: false,
     availability: "all",
     waitsForPeers: true,
   });
@@ -437,12 +437,12 @@ for (const [what, answer] of [
     assert.equal(await response.text(), await expected.text());
   });
 
-for (const company of [undefined, false, true])
+for (const hasPeers of [undefined, false, true])
   for (const status of [429, 503, undefined])
-    test(`${status ?? "a network error"} reaches the page after one request and no timer, with hasPeers ${company}`, async (t) => {
+    test(`${status ?? "a network error"} reaches the page after one request and no timer, with hasPeers ${hasPeers}`, async (t) => {
       const { lead, network, ask, ranges } = stage(t);
       network.answer = async () => (status ? new Response("later", { status }) : assert.fail("It is down."));
-      if (company !== undefined) lead("a", engine(VIDEO_BYTES, listed), { company, availability: "none" });
+      if (hasPeers !== undefined) lead("a", engine(VIDEO_BYTES, listed), { hasPeers, availability: "none" });
       t.mock.timers.enable({ apis: ["setTimeout"] });
       if (status) assert.equal((await ask()).response.status, status);
       else await assert.rejects(ask(), /It is down/);
@@ -600,7 +600,7 @@ test("a page that goes away ends it all", async (t) => {
 test("while discovery has no result, only a site with patienceMs gives a file to the engine", async (t) => {
   for (const waitsForPeers of [false, true]) {
     const { lead, ask, ranges } = stage(t);
-    lead("a", engine(VIDEO_BYTES, listed), { company: null, waitsForPeers });
+    lead("a", engine(VIDEO_BYTES, listed), { hasPeers: null, waitsForPeers });
     assert.deepEqual(await bytesIn((await ask()).response), VIDEO_BYTES);
     assert.deepEqual(ranges(), [waitsForPeers ? ONE_BYTE : null]);
   }

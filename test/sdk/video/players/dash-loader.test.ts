@@ -18,14 +18,14 @@ function load(t: TestContext, more: Partial<DashRequest> = {}, source = new Fake
   let endings = 0;
   const onOver = () => void endings++;
   const init = { playback: { dueInMs: 1500 } };
-  const takeOver = () => void attempt.reported.push("taken over");
+  const fallBack = () => void attempt.reported.push("taken over");
   const loading = new DashSegmentLoad({
     source: guardedSource(() => source),
     request,
     response,
     init,
     onOver,
-    takeOver,
+    fallBack,
   });
   return { source, clock, attempt, loading, endings: () => endings };
 }

@@ -25,7 +25,7 @@ function loading(t: TestContext, dueInMs = 7500) {
   const ends: string[] = [];
   const loader = new HlsSegmentLoad({
     source: guardedSource(() => source),
-    takeOver: () => ends.push("taken over"),
+    fallBack: () => ends.push("taken over"),
     url,
     init,
     context: { url, responseType: "arraybuffer" } as FragmentLoaderContext,

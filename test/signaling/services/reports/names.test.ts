@@ -84,7 +84,7 @@ test("what is stored has no address and no peer id", () => {
   stage.hello(connection, ann);
   stage.send(connection, reportOf({ group: "control", title: "cdn/a", peerBytes: 1 }));
   const { ledger } = stage.audience;
-  const kept = JSON.stringify([ledger.handOver(stage.now), ledger.strata.all]) + shown(stage);
+  const kept = JSON.stringify([ledger.transfer(stage.now), ledger.strata.all]) + shown(stage);
   assert.match(kept, /cdn\/a/);
   for (const secret of ["192.0.2.7", ann.peer]) assert.ok(!kept.includes(secret));
 });

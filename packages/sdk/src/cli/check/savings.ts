@@ -172,8 +172,8 @@ async function pagesAhead({ setup, manifest }: Seen) {
     urls: () => manifest.files.map(({ url }) => url.href),
   };
   const texts = (setup.site.prefetch ?? "").split(",").map((one) => one.trim());
-  const wishes = texts.flatMap((one) => attempt(() => withNamed([], one, setup.base)) ?? []);
-  const named = wishes.map((wish) => filesOf(wish, listing));
+  const hints = texts.flatMap((one) => attempt(() => withNamed([], one, setup.base)) ?? []);
+  const named = hints.map((hint) => filesOf(hint, listing));
   const links = urlsOf(setup, setup.html.all("a").filter(isPrefetched)).filter((url) =>
     url.startsWith(`${setup.url.origin}/`),
   );

@@ -120,7 +120,7 @@ export class RoomFiles {
   }
 
   /** Resolves when each of this member's shares has another seeder, so that it stays in the room without this member. */
-  async handOver(): Promise<void> {
+  async awaitOtherSeeders(): Promise<void> {
     const { room, screen } = this.#parts;
     if (this.#undelivered.size === 0) return;
     screen.notice("Waiting until somebody has downloaded your files. Press Ctrl-C to stop.");

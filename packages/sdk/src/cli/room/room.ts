@@ -114,7 +114,7 @@ async function converse({ room, screen, chat, files, quit }: Conversation): Prom
       await enter(line);
       if (quit.signal.aborted) return;
     }
-    if (!quit.signal.aborted) await files.handOver();
+    if (!quit.signal.aborted) await files.awaitOtherSeeders();
   };
   const reading = isTyped ? readTyped() : readPiped();
   return (await Promise.race([quit.stopped, reading, joined.then(() => reading)])) ? 0 : exitCode;

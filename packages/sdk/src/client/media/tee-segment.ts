@@ -12,17 +12,17 @@ export interface SegmentKeeper {
 }
 
 /** False for what is no segment, and for `blob:` and `data:` URLs, which no origin serves. */
-export function isForHandOver(request: PlainGet | undefined): request is PlainGet {
+export function isHttpSegment(request: PlainGet | undefined): request is PlainGet {
   return request !== undefined && isSegment(request) && /^https?:/.test(request.url);
 }
 
-/** The request for `handOver`, which the Service Worker leaves alone and the page's observers do not count. */
+/** The request for `teeSegment`, which the Service Worker leaves alone and the page's observers do not count. */
 export function ownRequest(input: Request | string): Request | string {
   return isInstance(input, Request) ? new Request(marked(input.url), input) : marked(input);
 }
 
 /** Sends a player's own request. The keeper gets the segment just before the player sees its end. */
-export async function handOver(
+export async function teeSegment(
   { url, range, playback, init }: Pick<PlainGet, "url" | "range" | "playback" | "init">,
   send: () => Promise<Response>,
   keeper: SegmentKeeper,

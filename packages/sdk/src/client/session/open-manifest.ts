@@ -63,7 +63,7 @@ export class OpenManifest {
   /** Undefined where the listing never changes. */
   live: LiveListing | undefined;
   /** For a growing content: whether a peer of its meeting swarms is connected or being dialled. */
-  onCompany: ((hasCompany: boolean) => void) | undefined;
+  onHasPeers: ((hasPeers: boolean) => void) | undefined;
   onAvailability:
     | ((segments: Extract<EngineEvent, { type: "availability" }>["segments"]) => void)
     | undefined;
@@ -258,8 +258,8 @@ export class OpenManifest {
       }
       case "check-file":
         return void this.#uploads.check(event.resource);
-      case "company":
-        return this.onCompany?.(event.hasCompany);
+      case "has-peers":
+        return this.onHasPeers?.(event.hasPeers);
       case "availability":
         return this.onAvailability?.(event.segments);
       case "corrupt-piece":

@@ -15,7 +15,7 @@ import type { PlayedSegment } from "../media/played-segment.ts";
 import type { SearchOptions } from "../options.ts";
 import type { LoadedSegment, Playback } from "../playback.ts";
 import type { Policy, Sharing } from "../policy/sharing.ts";
-import type { Wishes } from "../prefetch-hints.ts";
+import type { TabHints } from "../prefetch-hints.ts";
 import type { Cause } from "../stats/cause.ts";
 import type { OriginLedger, Verdict } from "../stats/ledger.ts";
 import type { RivuletStats } from "../stats/statistics.ts";
@@ -105,7 +105,7 @@ export interface Hooks extends DiscoveryHooks, ContentHooks, Partial<Provided> {
   /** Dials have failed before the page has had any peer. */
   onUnreachable?(cause: UnreachableCause): void;
   /** See `Rivulet.prefetchFor`. */
-  onWishes?(tab: object, wishes: Wishes | undefined): void;
+  onPrefetchHints?(tab: object, hints: TabHints | undefined): void;
   stats?(): Partial<RivuletStats>;
   /** The signaling connection is still open. */
   close?(): void;

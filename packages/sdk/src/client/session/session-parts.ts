@@ -14,7 +14,7 @@ import type { PageStorage } from "../page-storage.ts";
 import type { PageConditions } from "../policy/page-conditions.ts";
 import type { Policy } from "../policy/sharing.ts";
 import type { UploadSwitch } from "../policy/upload-switch.ts";
-import type { Wishes } from "../prefetch-hints.ts";
+import type { TabHints } from "../prefetch-hints.ts";
 import type { QualityLog } from "../quality/quality-log.ts";
 import type { Account } from "../stats/account.ts";
 import type { Unreachable } from "../unreachable.ts";
@@ -38,7 +38,7 @@ export interface InstanceParts {
   /** The playlists that were given to `stopSeeding`, and that no player has requested since. */
   readonly stoppedTitles: ReadonlySet<string | undefined>;
   /** By tab. */
-  readonly wishes: ReadonlyMap<object, Wishes>;
+  readonly hints: ReadonlyMap<object, TabHints>;
   /** Call for a change of the stats that comes with neither bytes nor an event. */
   readonly statsChanged: () => void;
 }

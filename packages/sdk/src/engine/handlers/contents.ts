@@ -39,7 +39,7 @@ export function onContentAdded(
     optedOut: false,
     dialRamp: origin ? undefined : new DialRamp(),
     meetingSwarms: idOnly?.meetingSwarms ?? [],
-    hasCompany: idOnly?.hasCompany ?? false,
+    hasPeers: idOnly?.hasPeers ?? false,
     segments: { names: new Map(), queries: new Map() },
     playing: undefined,
     viewing: undefined,

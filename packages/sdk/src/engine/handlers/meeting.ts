@@ -66,18 +66,18 @@ export function isInSwarm({ membership }: EngineState, peer: Peer, swarm: Conten
   return awaitsProofs ? membership.wasMetIn(swarm, peer.id) : peer.meetingSwarms.has(swarm);
 }
 
-export function reportCompany(state: EngineState): void {
+export function reportHasPeers(state: EngineState): void {
   for (const [content, open] of state.contents) {
-    const hasCompany = open.meetingSwarms.some(
+    const hasPeers = open.meetingSwarms.some(
       (swarm) =>
         [...state.peers.values()].some((peer) => isInSwarm(state, peer, swarm)) ||
         state.membership.dialling(swarm).length > 0,
     );
-    if (hasCompany === open.hasCompany) continue;
-    open.hasCompany = hasCompany;
+    if (hasPeers === open.hasPeers) continue;
+    open.hasPeers = hasPeers;
     // A peer can also leave a swarm and stay connected.
-    if (!hasCompany) replaceLastPeer(state, open.meetingSwarms);
-    report(state, { type: "company", content, hasCompany });
+    if (!hasPeers) replaceLastPeer(state, open.meetingSwarms);
+    report(state, { type: "has-peers", content, hasPeers });
   }
 }
 

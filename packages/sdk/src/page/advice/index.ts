@@ -1,4 +1,4 @@
-// `rivulet-advice.js` finds out why a page with `Symptoms` saves nothing, and says so.
+// `rivulet-advice.js` finds out why a page saves nothing, and says so.
 
 import { fixedWaitMs } from "../../client/deadlines.ts";
 import { pageNotes } from "../../client/page-notes.ts";
@@ -10,26 +10,26 @@ import { adviceOfProblem } from "../../protocol/advice/problems.ts";
 import { rankCauses } from "../../protocol/advice/rank.ts";
 import { inspectBuffer, inspectFile, inspectPlayer, inspectRequest } from "./inspection.ts";
 import { Probes } from "./probes.ts";
-import { isSharing, LOOKS_FOR_PEERS, type Symptoms } from "./trigger.ts";
+import { type AdviceTrigger, isSharing, LOOKS_FOR_PEERS } from "./trigger.ts";
 
 export { VERSION as version } from "../../base/version.ts";
 
 /** The others are no fault, or have a cause of their own. */
 const REASONS_WITH_PEERS = /^(too-early|too-slow|not-on-peers)$/;
 
-const PROBES = new WeakMap<Symptoms, Probes>();
+const PROBES = new WeakMap<AdviceTrigger, Probes>();
 
-export async function advise(symptoms: Symptoms): Promise<Advice[]> {
-  if (hasOtherLoader(symptoms.page)) return [];
+export async function advise(trigger: AdviceTrigger): Promise<Advice[]> {
+  if (hasOtherLoader(trigger.page)) return [];
   // The engine that had those peers is starting again, as after the browser has frozen the tab.
-  if (symptoms.looksWithPeers > 0 && symptoms.rivulet.stats.peer === "") return [];
+  if (trigger.looksWithPeers > 0 && trigger.rivulet.stats.peer === "") return [];
   const notes = pageNotes();
-  const own = (await Promise.all([probe(symptoms), inspect(symptoms)])).flat();
-  const { rivulet, page, looksWithPeers } = symptoms;
+  const own = (await Promise.all([probe(trigger), inspect(trigger)])).flat();
+  const { rivulet, page, looksWithPeers } = trigger;
   const { stats } = rivulet;
   const { peerBytes, uploadedBytes, peers, originReasons: originBytes } = stats;
   if (isSharing(stats)) return [];
-  const problems = symptoms.problems.filter(({ code }) => code !== "peers-unreachable" || peers.length === 0);
+  const problems = trigger.problems.filter(({ code }) => code !== "peers-unreachable" || peers.length === 0);
   const logged = [notes.advice, ...problems.map(adviceOfProblem)].filter((advice) => advice !== undefined);
   const missed = page.tabPage?.adviceOnFiles?.();
   const found = [...logged, ...own, missed].filter((advice) => advice !== undefined);
@@ -52,26 +52,26 @@ export async function advise(symptoms: Symptoms): Promise<Advice[]> {
 }
 
 /** What takes a request to find out. */
-function probe(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
-  const { rivulet, page, problems, hasFailure, looksWithPeers } = symptoms;
+function probe(trigger: AdviceTrigger): Promise<(Advice | undefined)[]> {
+  const { rivulet, page, problems, hasFailure, looksWithPeers } = trigger;
   const { originBytes, peer } = rivulet.stats;
-  const probes = PROBES.get(symptoms) ?? new Probes(page.options);
-  PROBES.set(symptoms, probes);
+  const probes = PROBES.get(trigger) ?? new Probes(page.options);
+  PROBES.set(trigger, probes);
   const isRefused = problems.some(({ code }) => code === "signaling-refused");
   return Promise.all([
     hasFailure && originBytes === 0 ? probes.cors() : undefined,
-    symptoms.isOffline && !isRefused
-      ? probes.signaling().then((advice) => (symptoms.isOffline ? advice : undefined))
+    trigger.isOffline && !isRefused
+      ? probes.signaling().then((advice) => (trigger.isOffline ? advice : undefined))
       : undefined,
     looksWithPeers > 1 ? probes.service(peer, Math.min(looksWithPeers, LOOKS_FOR_PEERS)) : undefined,
   ]);
 }
 
-async function inspect(symptoms: Symptoms): Promise<(Advice | undefined)[]> {
+async function inspect(trigger: AdviceTrigger): Promise<(Advice | undefined)[]> {
   const { segment, advice, suspected } = pageNotes();
   if (!segment)
-    return advice ? [] : [inspectPlayer(symptoms), await inspectFile(symptoms), inspectRequest(symptoms)];
-  const { page, looksWithPeers } = symptoms;
+    return advice ? [] : [inspectPlayer(trigger), await inspectFile(trigger), inspectRequest(trigger)];
+  const { page, looksWithPeers } = trigger;
   return [
     looksWithPeers >= LOOKS_FOR_PEERS ? (suspected ?? inspectBuffer(segment.playback)) : undefined,
     // All pages of a site meet in the swarm of its manifest, whatever they play.

@@ -19,7 +19,7 @@ import {
   shortBuffer,
   unknownPlayer,
 } from "../../protocol/advice/player-advice.ts";
-import type { Symptoms } from "./trigger.ts";
+import type { AdviceTrigger } from "./trigger.ts";
 
 type Request = PerformanceResourceTiming & { readonly contentType?: string };
 
@@ -44,7 +44,7 @@ export function streamRequests(): Request[] {
   );
 }
 
-export function inspectPlayer({ video, page }: Symptoms): Advice | undefined {
+export function inspectPlayer({ video, page }: AdviceTrigger): Advice | undefined {
   const requests = streamRequests();
   // A `blob:` may also be a recording, a local file, or one file that was downloaded as a whole.
   const isStream = requests.length > 1 || performance.getEntriesByType("resource").length >= TIMING_BUFFER;
@@ -80,7 +80,7 @@ function delayOf(script: Element | null): string | undefined {
   return ["defer", "async", 'type="module"'].find((attribute) => script?.matches(`[${attribute}]`));
 }
 
-export function inspectRequest({ file, personalHeader, page }: Symptoms): Advice | undefined {
+export function inspectRequest({ file, personalHeader, page }: AdviceTrigger): Advice | undefined {
   const { bypassed } = pageNotes();
   if (bypassed && servedResources(page.options)(bypassed.url))
     return adviceOfBypass(bypassed.bypass, withoutQueryOrFragment(bypassed.url), location.origin);
@@ -98,7 +98,7 @@ export async function inspectFile({
   unlistedFile: file,
   page,
   rivulet,
-}: Symptoms): Promise<Advice | undefined> {
+}: AdviceTrigger): Promise<Advice | undefined> {
   if (!file) return undefined;
   const { manifest, mirrors, ignorePath } = page.options;
   const { originBytes, storeBytes, peer } = rivulet.stats;

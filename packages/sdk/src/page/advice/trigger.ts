@@ -14,8 +14,8 @@ import type { Problem } from "../../protocol/advice/problems.ts";
 import type { BaseRivulet } from "../base-rivulet.ts";
 import { watchLargeLoads } from "../large-loads.ts";
 
-/** Under this key an instance has its `Symptoms`, for the debug panel. */
-export const SYMPTOMS = Symbol.for(`${SHARED}symptoms`);
+/** Under this key an instance has its `AdviceTrigger`, for the debug panel. */
+export const ADVICE_TRIGGER = Symbol.for(`${SHARED}advice trigger`);
 
 const LOOK_AFTER_MS = 5 * second;
 /** As for `rivulet prepare`. */
@@ -56,14 +56,14 @@ export interface ObservedPage extends Versioned {
 
 /** `rivulet-advice.js`. */
 export interface AdviceScript {
-  advise(symptoms: Symptoms): Promise<Advice[]>;
+  advise(trigger: AdviceTrigger): Promise<Advice[]>;
 }
 
 /**
  * Notices that a page has played video or loaded a large file, and has saved nothing although it could have. Only then does it
  * load the script that finds the cause.
  */
-export class Symptoms {
+export class AdviceTrigger {
   declare readonly rivulet: Pick<BaseRivulet, "stats" | "error" | "lists" | "lookUp" | "on">;
   declare readonly page: ObservedPage;
   readonly problems: Problem[] = [];
@@ -78,12 +78,12 @@ export class Symptoms {
   #video: WeakRef<HTMLVideoElement> | undefined;
 
   constructor(
-    rivulet: Symptoms["rivulet"],
+    rivulet: AdviceTrigger["rivulet"],
     page: ObservedPage,
     parts: { load(): Promise<AdviceScript>; readonly signal: AbortSignal },
   ) {
     const { signal } = parts;
-    this.rivulet = Object.assign(rivulet, { [SYMPTOMS]: this });
+    this.rivulet = Object.assign(rivulet, { [ADVICE_TRIGGER]: this });
     this.page = page;
     this.#load = parts.load;
     this.#signal = signal;
@@ -134,7 +134,7 @@ export class Symptoms {
   async look(): Promise<Advice[]> {
     // A teaser can start before the adapter's script has run.
     if (this.file?.isShort && pageNotes().hlsAt !== undefined) this.file = undefined;
-    if (this.#signal.aborted || !this.#hasSymptom) {
+    if (this.#signal.aborted || !this.#needsAdvice) {
       pageNotes().cause = undefined;
       return [];
     }
@@ -150,7 +150,7 @@ export class Symptoms {
   }
 
   /** The large file, unless it has hashes or is excluded. Beside a player, it is a poster or an advert. */
-  get unlistedFile(): Symptoms["file"] {
+  get unlistedFile(): AdviceTrigger["file"] {
     const { file, page } = this;
     if (!file || page.hasPlayer || !servedResources(page.options)(file.url)) return undefined;
     return (page.waiting?.swarms ?? this.rivulet).lists(file.url) ? undefined : file;
@@ -169,7 +169,7 @@ export class Symptoms {
     return tracker === "down" || (tracker === "connecting" && this.page.waiting?.presence.state === tracker);
   }
 
-  get #hasSymptom(): unknown {
+  get #needsAdvice(): unknown {
     const { stats, error } = this.rivulet;
     const { originBytes, originReasons } = stats;
     const { segment, advice, bypassed } = pageNotes();

@@ -51,9 +51,9 @@ export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScri
     addManifest: (url) => engine.addManifest(url),
     removeManifest: (url) => engine.removeManifest(url),
     lookUp: (url) => engine.lookUp(url),
-    sendWishes: () => engine.prefetchFor(engine, { page: visit.pageUrl, wishes: page.named() }),
+    sendHints: () => engine.prefetchFor(engine, { page: visit.pageUrl, hints: page.named() }),
   };
-  if (page.named().length > 0) awake.sendWishes();
+  if (page.named().length > 0) awake.sendHints();
   visit.onHeld = () => void seedHeld(visit, awake);
   visit.onHeld();
   return awake;

@@ -17,7 +17,7 @@ import { blockedByCsp } from "../../protocol/advice/server-advice.ts";
 import type { WelcomeMessage } from "../../protocol/signaling/index.ts";
 import { suggestRules } from "../../segments/token-hint.ts";
 import { notBesidePlaylist, notListed } from "../../segments/unlisted.ts";
-import type { Obstacle } from "../blocking-cause.ts";
+import type { BlockingCause } from "../blocking-cause.ts";
 
 /** See `Visit`. */
 interface BlockedVisit extends Versioned {
@@ -35,39 +35,39 @@ interface BlockedVisit extends Versioned {
   wake(): void;
 }
 
-/** Reports an obstacle as the engine would: on the console, and as a `problem`. */
-export async function explain(obstacle: Obstacle, visit: BlockedVisit): Promise<void> {
+/** Reports a cause as the engine would: on the console, and as a `problem`. */
+export async function explain(cause: BlockingCause, visit: BlockedVisit): Promise<void> {
   if (hasOtherLoader(visit)) return;
-  const error = await errorOf(obstacle, visit);
+  const error = await errorOf(cause, visit);
   // An engine finds all others again.
-  const isLeftToEngine = visit.isWanted && obstacle.is !== "native-playback";
+  const isLeftToEngine = visit.isWanted && cause.is !== "native-playback";
   if (!error || isLeftToEngine || visit.page.signal.aborted) return;
   warnInConsole(error);
   visit.page.emitter.emit("problem", error);
 }
 
-async function errorOf(obstacle: Obstacle, visit: BlockedVisit): Promise<RivuletError | undefined> {
-  switch (obstacle.is) {
+async function errorOf(cause: BlockingCause, visit: BlockedVisit): Promise<RivuletError | undefined> {
+  switch (cause.is) {
     case "native-playback":
       return asProblem("segments-unlisted", nativePlayback());
     case "refused":
-      return refusal(obstacle.message);
+      return refusal(cause.message);
     case "cannot-connect":
-      return socketError(visit.options, obstacle.cause);
+      return socketError(visit.options, cause.error);
     case "no-manifest":
       // If it loads this time, the engine can share.
-      return (await manifestError(obstacle.manifest)) ?? void visit.wake();
+      return (await manifestError(cause.manifest)) ?? void visit.wake();
     case "unlisted": {
-      const { manifest: url, segment } = obstacle;
+      const { manifest: url, segment } = cause;
       const error = await manifestError(url);
       return error
-        ? notBesidePlaylist(obstacle, error, visit.waiting?.presence.welcome?.manifests)
+        ? notBesidePlaylist(cause, error, visit.waiting?.presence.welcome?.manifests)
         : notListed(segment, [{ file: { url }, manifest: {} }]);
     }
     case "own-tokens":
-      return void reportToken(obstacle, visit).catch(() => undefined);
+      return void reportToken(cause, visit).catch(() => undefined);
     default:
-      return obstacle satisfies never;
+      return cause satisfies never;
   }
 }
 
@@ -93,7 +93,7 @@ async function manifestError(url: string): Promise<RivuletError | undefined> {
 
 /** The server's status page then gives the same hint. */
 async function reportToken(
-  { playlist, segment }: Obstacle & { readonly is: "own-tokens" },
+  { playlist, segment }: BlockingCause & { readonly is: "own-tokens" },
   { options, waiting }: BlockedVisit,
 ): Promise<void> {
   const token = suggestRules(segment);

@@ -9,7 +9,7 @@ const JOINED_WITHIN_MS = 15 * second;
  * Ends a page's presence, and returns its socket for the engine. An engine refuses offers in a swarm that it has not joined
  * yet, so a swarm's signals are held until the server responds to the engine's own announce.
  */
-export function takeOver(presence: Presence): WebSocket | undefined {
+export function adoptSocket(presence: Presence): WebSocket | undefined {
   const socket = presence.release();
   if (!socket) return undefined;
   const { queued, offered = [] } = presence;

@@ -21,7 +21,7 @@ import { fileSwarmName } from "../../protocol/knowledge.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import { titleExclusion } from "../../segments/exclusions.ts";
 import { UnlistedCount } from "../../segments/unlisted.ts";
-import type { Obstacle } from "../blocking-cause.ts";
+import type { BlockingCause } from "../blocking-cause.ts";
 import { loadOutline, type Outline, type OutlinedFile } from "../manifest-outline.ts";
 
 /** A smaller file has arrived before two engines have started for it. */
@@ -103,7 +103,7 @@ export class PageSwarms {
     url: string,
     { headers, playback }: RivuletRequestInit,
     offered: ManifestServiceInfo | undefined,
-  ): Promise<Obstacle | undefined> {
+  ): Promise<BlockingCause | undefined> {
     const options = this.#options;
     this.#offered = offered;
     const { playlist, title, canonical, service, isExcluded } = this.listingOf(url, playback);

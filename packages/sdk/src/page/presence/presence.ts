@@ -27,7 +27,7 @@ import { SIGNAL_VERSION } from "../../protocol/signaling/limits.ts";
 import type { PeersMessage } from "../../protocol/signaling/peers.ts";
 import { OPEN_POLICY } from "../../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../../protocol/signaling/report.ts";
-import type { Obstacle } from "../blocking-cause.ts";
+import type { BlockingCause } from "../blocking-cause.ts";
 
 const OPEN: typeof WebSocket.OPEN = 1;
 const WANTED_PEERS = 16;
@@ -49,7 +49,7 @@ export interface WaitingEvents {
   wake(): void;
   /** The player needs all the bandwidth, so an earlier `wake` no longer holds. */
   rest?(): void;
-  explain(obstacle: Obstacle): void;
+  explain(cause: BlockingCause): void;
 }
 
 /** For a page that cannot use peers, and connects only to report. */
@@ -149,7 +149,7 @@ export class Presence extends Emitter<PresenceEvents> {
       socket.onclose = () => this.#reconnect();
     } catch (cause) {
       if (timer !== this.#timer) return;
-      this.#events.explain({ is: "cannot-connect", cause });
+      this.#events.explain({ is: "cannot-connect", error: cause });
       this.#reconnect();
     }
   }

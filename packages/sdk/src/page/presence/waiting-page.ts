@@ -71,8 +71,8 @@ export class WaitingPage {
     const { presence } = this;
     const announce = async () => {
       await this.#until(() => presence.state !== "connecting");
-      const obstacle = presence.welcome && (await this.swarms.played(url, init, presence.welcome.manifests));
-      if (obstacle) this.#events.explain(obstacle);
+      const cause = presence.welcome && (await this.swarms.played(url, init, presence.welcome.manifests));
+      if (cause) this.#events.explain(cause);
     };
     this.#joined = this.#joined.then(announce).catch(this.#events.wake);
   }
@@ -121,7 +121,7 @@ export class WaitingPage {
 
   async #joinFile(url: string, seenBytes?: number): Promise<void> {
     const swarm = await this.swarms.fileSwarmOf(url, seenBytes);
-    // The swarms of a stopped page are the engine's, and `takeOver` would leave this one.
+    // The swarms of a stopped page are the engine's, and `adoptSocket` would leave this one.
     if (swarm && !this.isStopped) this.presence.joinFile(swarm);
   }
 

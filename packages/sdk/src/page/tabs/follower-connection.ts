@@ -39,7 +39,7 @@ export class FollowerConnection {
       if (data.type === "listen") this.#listen(data.name);
       else if (data.type === "gone") onGone();
       else if (data.type === "need-manifest") engine.needManifest();
-      else if (data.type === "prefetch") engine.prefetchFor(this, data.wishes);
+      else if (data.type === "prefetch") engine.prefetchFor(this, data.hints);
       else if (data.type === "loaded") onLoads(data.loads);
       else if (data.type === "keep") void engine.keep(data.url, data.bytes, data.details);
       else if (data.type === "seed-track") void engine.seedTrack(data.url, data.playback);

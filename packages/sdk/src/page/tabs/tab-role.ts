@@ -158,7 +158,7 @@ export class TabRole {
       const createLeader = await environment.loadEngine();
       if (generation !== this.#generation) return;
       const tab = createLeader({
-        room: channel,
+        channel,
         emit,
         unsaved: follower?.unsaved ?? [],
         onOutdated: () => this.#rejoin(),

@@ -8,7 +8,7 @@ import { Account } from "../../client/stats/account.ts";
 import { dialEarly } from "../../platform/tracker/early-dial.ts";
 import { isIpfs } from "../../platform/urls.ts";
 import type { PageEngine } from "../awake-page.ts";
-import { takeOver } from "../presence/adopt-socket.ts";
+import { adoptSocket } from "../presence/adopt-socket.ts";
 import type { Core, QualityScript } from "./loader.ts";
 import type { VisitState } from "./visit-state.ts";
 
@@ -64,7 +64,7 @@ export class EngineStarter {
     const identity = await waiting?.presence.identity;
 
     return () => {
-      const socket = waiting ? takeOver(waiting.presence) : dialled;
+      const socket = waiting ? adoptSocket(waiting.presence) : dialled;
       unusedSocket = undefined;
       const { account, stats } = visit;
       const loaders: Omit<ClientEnvironment, keyof Environment> = {

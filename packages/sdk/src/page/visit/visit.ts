@@ -19,10 +19,10 @@ import { warnInConsole } from "../../platform/console.ts";
 import { deferred, resultWithin, sleep, within } from "../../platform/timers.ts";
 import { pageUrl, parseUrl } from "../../platform/urls.ts";
 import { webRtcSupported } from "../../platform/webrtc/support.ts";
-import { Symptoms } from "../advice/trigger.ts";
+import { AdviceTrigger } from "../advice/trigger.ts";
 import type { AwakePage, PageParts } from "../awake-page.ts";
 import type { BaseRivulet, TabEnvironment } from "../base-rivulet.ts";
-import type { Obstacle } from "../blocking-cause.ts";
+import type { BlockingCause } from "../blocking-cause.ts";
 import { firstFrames } from "../first-frames.ts";
 import { WaitingPage, type WaitingSite } from "../presence/waiting-page.ts";
 import { VisitState } from "./visit-state.ts";
@@ -35,7 +35,7 @@ import { VisitState } from "./visit-state.ts";
  */
 export abstract class Visit extends VisitState implements TabEnvironment {
   /** Set while the page could share. */
-  declare symptoms: Symptoms | undefined;
+  declare adviceTrigger: AdviceTrigger | undefined;
   #rivulet!: BaseRivulet;
   readonly #started = deferred();
   /** A player has sent its first request, or the page has other work. */
@@ -51,7 +51,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
   #engineLoadMs = 0;
   /** Rejects where the browser or the options let the page share nothing. */
   #checked: Promise<unknown> | undefined;
-  readonly #explained = new Set<Obstacle["is"]>();
+  readonly #explained = new Set<BlockingCause["is"]>();
   /** Resolves when the page has loaded more than its first script. */
   readonly awake: Promise<AwakePage> = this.#started.promise.then(async () => {
     await this.#checked;
@@ -86,7 +86,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
     this.allow();
     this.isOriginOnly = !canShare;
     if (!canShare) return;
-    this.symptoms = new Symptoms(this.#rivulet, this, {
+    this.adviceTrigger = new AdviceTrigger(this.#rivulet, this, {
       ...this.page,
       load: () => this.scripts.load("advice"),
     });
@@ -132,7 +132,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       // In a later task, when the request has been sent.
       void sleep(1).then(this.#begun.resolve);
       this.waiting?.played(url, segment);
-      this.symptoms?.lookSoon();
+      this.adviceTrigger?.lookSoon();
       this.hasPlayer = true;
       if (isVideoSegment(playback)) this.#measured ??= deferred();
       // An engine that is only starting has no peers, so nothing that playback waits for waits for it.
@@ -179,7 +179,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   measure(media: HTMLMediaElement, player: PlayerState = {}): void {
     this.hasPlayer = true;
-    this.symptoms?.lookSoon();
+    this.adviceTrigger?.lookSoon();
     this.quality.measure(media, player);
   }
 
@@ -217,11 +217,11 @@ export abstract class Visit extends VisitState implements TabEnvironment {
       .catch(() => undefined);
   }
 
-  /** Tells the site's owner why the page cannot share, once for each kind of obstacle. */
-  explain(obstacle: Obstacle): void {
-    if (!this.hasConsent || this.#explained.has(obstacle.is)) return;
-    this.#explained.add(obstacle.is);
-    this.scripts.load("diagnosis").then(({ explain }) => explain(obstacle, this), warnInConsole);
+  /** Tells the site's owner why the page cannot share, once for each kind of cause. */
+  explain(cause: BlockingCause): void {
+    if (!this.hasConsent || this.#explained.has(cause.is)) return;
+    this.#explained.add(cause.is);
+    this.scripts.load("diagnosis").then(({ explain }) => explain(cause, this), warnInConsole);
   }
 
   /** The engine has other ways to find a peer, or requests that wait for one. */
@@ -255,7 +255,7 @@ export abstract class Visit extends VisitState implements TabEnvironment {
 
   #wait(): void {
     const wake = () => this.#wakeAfterFirstFrame();
-    const explain = (obstacle: Obstacle) => this.explain(obstacle);
+    const explain = (cause: BlockingCause) => this.explain(cause);
     const rest = () => {
       if (this.wokenAt) return;
       this.isWanted = false;

@@ -74,7 +74,7 @@ export class PagePeers {
   #connect(link: number, initiator: boolean, isFirstTry: boolean): void {
     const peer = this.#createPeer(initiator, isFirstTry) as SimplePeer.Instance;
     this.#peers.set(link, peer);
-    const handOver = () => {
+    const transfer = () => {
       const channel = channelOf(peer);
       if (!channel) return;
       // What stays in the page counts as closed, and simple-peer would end the connection for that.
@@ -94,8 +94,8 @@ export class PagePeers {
     peer.on("error", end);
     peer.on("close", () => end());
     refuseMoreChannels(peer, initiator);
-    if (initiator) handOver();
-    else connectionOf(peer)?.addEventListener("datachannel", handOver, { once: true });
+    if (initiator) transfer();
+    else connectionOf(peer)?.addEventListener("datachannel", transfer, { once: true });
   }
 }
 

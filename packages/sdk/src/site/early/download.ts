@@ -24,7 +24,7 @@ export class Download {
   /** From the origin, decoded. */
   receivedBytes = 0;
   /** The origin's response was cancelled for another source. */
-  isTakenOver = false;
+  isTransferred = false;
   /** What the engine has not had yet; undefined once it will get no more. */
   copy: BodyCopy | undefined = new BodyCopy();
   readonly #abort: AbortController;
@@ -54,7 +54,7 @@ export class Download {
 
   /** The origin's response is complete, has failed or was cancelled. */
   get hasEnded(): boolean {
-    return this.#end !== undefined || this.isTakenOver;
+    return this.#end !== undefined || this.isTransferred;
   }
 
   /** Since the last bytes arrived. */
@@ -83,7 +83,7 @@ export class Download {
   /** Cancels the origin's response. `rest` has the bytes from `receivedBytes` on. */
   continueWith(rest: BodyPart): void {
     this.#rest = rest;
-    this.isTakenOver = true;
+    this.isTransferred = true;
     this.close();
     this.#abort.abort();
   }
@@ -97,7 +97,7 @@ export class Download {
   /** Settles when there is another chunk, the body has ended, or the origin was cancelled. */
   #readOrigin(): Promise<void> {
     const onChunk = (chunk: Uint8Array | undefined) => {
-      if (this.isTakenOver) return;
+      if (this.isTransferred) return;
       if (!chunk) return this.#endWith({});
       this.#readAt = performance.now();
       this.#rate.add(chunk.byteLength, this.#readAt);
@@ -108,7 +108,7 @@ export class Download {
     this.#origin ??= this.head.body?.getReader();
     this.#reading ??= Promise.resolve(this.#origin?.read())
       .then((read) => read?.value)
-      .then(onChunk, (error: unknown) => void (this.isTakenOver || this.#endWith({ error })))
+      .then(onChunk, (error: unknown) => void (this.isTransferred || this.#endWith({ error })))
       .then(() => {
         this.#reading = undefined;
       });

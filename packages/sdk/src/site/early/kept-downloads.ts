@@ -28,7 +28,7 @@ export class KeptDownloads {
 
   add(download: Download): void {
     this.#downloads.unshift(download);
-    this.#takeOver(download);
+    this.#transfer(download);
     this.#review();
   }
 
@@ -36,13 +36,13 @@ export class KeptDownloads {
   lead(leading: Leading): void {
     const waiting = this.#leading ? [] : this.#downloads.filter(({ copy }) => copy);
     this.#leading = leading;
-    for (const download of waiting.reverse()) this.#takeOver(download);
+    for (const download of waiting.reverse()) this.#transfer(download);
   }
 
-  #takeOver(download: Download): void {
+  #transfer(download: Download): void {
     if (!this.#leading) return;
     void this.#leading
-      .takeOver(download)
+      .transfer(download)
       .catch(() => undefined)
       .then(() => download.close());
   }

@@ -17,7 +17,7 @@ export interface LeadingTab {
 
 export interface Leading extends LeadingTab {
   /** See takeover.ts, which only a page with an engine needs. */
-  readonly takeOver: (download: Download) => Promise<void>;
+  readonly transfer: (download: Download) => Promise<void>;
 }
 
 export interface EarlyScript {

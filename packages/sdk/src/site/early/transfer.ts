@@ -32,14 +32,14 @@ const MAX_ADOPTING = 8;
  * If the origin can resume the response by ranges, it is cancelled as soon as peers have all of the rest. A compressed one cannot
  * be resumed: peers send the file from its end, and the response is cancelled where the two meet.
  */
-export async function takeOver(download: Download, leading: LeadingTab): Promise<void> {
+export async function transfer(download: Download, leading: LeadingTab): Promise<void> {
   const { engine } = leading.tab;
   await engine.lookUp(download.request.url);
   const listed = await listedFileOf(download, engine.catalogue());
-  if (listed) await new Takeover(download, listed, leading).run();
+  if (listed) await new Transfer(download, listed, leading).run();
 }
 
-class Takeover {
+class Transfer {
   readonly #download: Download;
   readonly #listed: Listed;
   readonly #leading: LeadingTab;
@@ -68,7 +68,7 @@ class Takeover {
       compareResponse(head, listed, false) !== "other" &&
       !mayBeEdited(listed, head.headers.get("last-modified"));
     if (mayBeListed) await this.#offerToPeers();
-    if (download.isTakenOver) return;
+    if (download.isTransferred) return;
     while ((await this.#verify()) && !(download.hasEnded && download.copy?.byteLength === 0))
       await sleep(CHECK_EVERY_MS);
     const { hasMatched, isWrong, position } = this.#verifier;

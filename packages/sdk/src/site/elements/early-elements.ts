@@ -44,7 +44,7 @@ export function earlyElements(visit?: TagVisit): ElementServer {
       if (target.localName === "video") visit?.quality.measure(target);
       if (isPlaylist(target.currentSrc ?? "")) visit?.playsNatively(target);
       // Also from a shadow root.
-      if (event.type === "playing") visit?.symptoms?.played(target);
+      if (event.type === "playing") visit?.adviceTrigger?.played(target);
       if (target.closest?.("a[data-rivulet]")) visit?.wake();
       visit?.elements?.onEvent(event);
     },

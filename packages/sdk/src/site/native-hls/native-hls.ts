@@ -136,7 +136,7 @@ export class NativeHls {
     if (!this.#playlistHosts.mayTry(url) || this.#explained.has("csp")) return false;
     const track = this.#playlists.trackAt(url);
     if (!track) return true;
-    if (obstacleOf(track, track.isOpaque) || this.#opaqueInits.has(track)) return false;
+    if (bypassReasonOf(track, track.isOpaque) || this.#opaqueInits.has(track)) return false;
     const segments = [...track.segments.keys()].filter((segment) => segment !== "");
     return segments.length === 0 || segments.some((segment) => this.#segmentHosts.mayTry(segment));
   }
@@ -144,7 +144,7 @@ export class NativeHls {
   #read(request: MediaRequest, copy: PlaylistCopy): void {
     const track = this.#playlists.add(request, copy);
     if (!track) return this.#stopIfIdle();
-    const reason = track === "multivariant" ? undefined : obstacleOf(track, track.isOpaque);
+    const reason = track === "multivariant" ? undefined : bypassReasonOf(track, track.isOpaque);
     if (reason) return this.#refuse(reason);
     if (this.#isServing || this.#explained.has("csp")) return;
     this.#isServing = true;
@@ -227,7 +227,8 @@ export class NativeHls {
     const needsCookies =
       mode === "cors" && credentials !== this.#credentials(request) && credentials === "include";
     const isCrossSite = !url.startsWith(`${this.#page.origin}/`);
-    const reason = needsCookies && isCrossSite ? "cookies" : obstacleOf(track, isOpaque || track.isOpaque);
+    const reason =
+      needsCookies && isCrossSite ? "cookies" : bypassReasonOf(track, isOpaque || track.isOpaque);
     if (reason) this.#refuse(reason);
     return !reason && !this.#explained.has("csp") && this.#segmentHosts.mayTry(url);
   }
@@ -261,14 +262,14 @@ export class NativeHls {
 
   /** The Service Worker stays out of the way of a page that has nothing to serve. */
   #stopIfIdle(): void {
-    const mayServe = this.#playlists.tracks.some((track) => !obstacleOf(track, track.isOpaque));
+    const mayServe = this.#playlists.tracks.some((track) => !bypassReasonOf(track, track.isOpaque));
     if (!this.#isServing || (mayServe && !this.#explained.has("csp"))) return;
     this.#isServing = false;
     this.announce();
   }
 }
 
-function obstacleOf({ hasByteRanges, isEncrypted }: Track, isOpaque: boolean): Reason | undefined {
+function bypassReasonOf({ hasByteRanges, isEncrypted }: Track, isOpaque: boolean): Reason | undefined {
   // Chromium requests such a file to its end, whatever the segment.
   if (hasByteRanges) return "ranges";
   return isOpaque && isEncrypted ? "keys" : undefined;

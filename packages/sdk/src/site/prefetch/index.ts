@@ -25,9 +25,9 @@ function start({ parts, manifests, contents, engine }: PluginSession): Hooks {
     site: environment.prefetchSite,
   });
   emitter.on("manifests", () => prefetcher.onManifests());
-  for (const [tab, wishes] of parts.wishes) prefetcher.want(tab, wishes);
+  for (const [tab, hints] of parts.hints) prefetcher.want(tab, hints);
   return {
-    onWishes: (tab, wishes) => prefetcher.want(tab, wishes),
+    onPrefetchHints: (tab, hints) => prefetcher.want(tab, hints),
     onEvent(event) {
       if (event.type === "peer-connected" || event.type === "peer-disconnected") prefetcher.replan();
       if (event.type !== "piece") return;

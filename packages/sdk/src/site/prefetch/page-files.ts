@@ -1,5 +1,5 @@
 import { globMatcher } from "../../base/glob.ts";
-import type { Wish } from "../../client/prefetch-hints.ts";
+import type { PrefetchHint } from "../../client/prefetch-hints.ts";
 import { isAsset, kindOf, mayLoadOthers } from "../../content/file-kind.ts";
 import { decoded } from "../../content/url-path.ts";
 import { withoutQuery } from "../../content/url-query.ts";
@@ -12,9 +12,9 @@ export interface Listing {
   urls(): readonly string[];
 }
 
-/** What one wish leads to. It grows when the route table has loaded. */
+/** What one hint leads to. It grows when the route table has loaded. */
 export interface PageFiles {
-  /** The URL that a navigation to the page has; undefined where the wish is not a page. */
+  /** The URL that a navigation to the page has; undefined where the hint is not a page. */
   readonly page: string | undefined;
   /** What to look up in the route table. */
   readonly routes: readonly string[];
@@ -24,7 +24,7 @@ export interface PageFiles {
 
 const MAX_FILES = 200;
 
-export function filesOf([kind, url]: Wish, listing: Listing): PageFiles {
+export function filesOf([kind, url]: PrefetchHint, listing: Listing): PageFiles {
   const isNamed = kind === "named";
   const html = htmlOf(url, listing);
   if (html) return { page: url, routes: [html], urls: isNamed ? [html] : [], guesses: [] };

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import type { PrefetchSite, Wish, Wishes } from "../../client/prefetch-hints.ts";
+import type { PrefetchHint, PrefetchSite, TabHints } from "../../client/prefetch-hints.ts";
 import { kindOf } from "../../content/file-kind.ts";
 import type { Conditions } from "../../platform/conditions.ts";
 import { warnInConsole } from "../../platform/console.ts";
@@ -39,8 +39,8 @@ interface PrefetcherParts {
 
 interface TabState {
   readonly path: string;
-  wishes: Wishes;
-  /** By wish, in their order. */
+  hints: TabHints;
+  /** By hint, in their order. */
   pages: Map<string, PageFiles>;
   spentBytes: number;
   requestedParts: number;
@@ -55,7 +55,7 @@ interface Findings {
 
 type Candidate = readonly [tab: TabState, url: string, file: PrefetchFile];
 
-/** Parts come from the origin. A wish requests one only while its page view has requested fewer than this. */
+/** Parts come from the origin. A hint requests one only while its page view has requested fewer than this. */
 const MAX_PARTS = { named: 8, first: 4, other: 2 };
 const MAX_CANDIDATES = 400;
 const MAX_FINDINGS = 2000;
@@ -68,12 +68,12 @@ const FIRST_RECHECK_MS = second / 4;
 const LAST_RECHECK_MS = 16 * second;
 
 /**
- * Decides which files to prefetch for the wishes of all tabs. Each plan starts from what the store and peers have now,
- * so a peer that leaves, or a wish that changes, needs no handling of its own.
+ * Decides which files to prefetch for the hints of all tabs. Each plan starts from what the store and peers have now,
+ * so a peer that leaves, or a hint that changes, needs no handling of its own.
  */
 export class Prefetcher {
   readonly #parts: PrefetcherParts;
-  /** The tab that changed its wishes last comes last. */
+  /** The tab that changed its hints last comes last. */
   readonly #tabs = new Map<object, TabState>();
   readonly #findings = new Map<string, Findings>();
   readonly #needed = new Set<string>();
@@ -93,15 +93,15 @@ export class Prefetcher {
     this.#unwatch = parts.conditions.onChange(() => this.replan());
   }
 
-  /** Replaces a tab's wishes. Undefined: the tab has closed. */
-  want(tab: object, wishes: Wishes | undefined): void {
+  /** Replaces a tab's hints. Undefined: the tab has closed. */
+  want(tab: object, hints: TabHints | undefined): void {
     const before = this.#tabs.get(tab);
     this.#tabs.delete(tab);
-    if (wishes && this.#parts.budgetBytes > 0) {
-      const path = wishes.page.replace(/[?#].*/s, "");
+    if (hints && this.#parts.budgetBytes > 0) {
+      const path = hints.page.replace(/[?#].*/s, "");
       const state =
         before?.path === path ? before : { path, pages: new Map(), spentBytes: 0, requestedParts: 0 };
-      this.#tabs.set(tab, Object.assign(state, { wishes }));
+      this.#tabs.set(tab, Object.assign(state, { hints }));
     }
     this.replan();
   }
@@ -176,15 +176,15 @@ export class Prefetcher {
     this.#recheckMs = Math.min(LAST_RECHECK_MS, 2 * this.#recheckMs);
   }
 
-  /** The files of all wishes, the most important first, each once. */
+  /** The files of all hints, the most important first, each once. */
   #candidates(): Candidate[] {
     const { source, conditions } = this.#parts;
     if (!source.hasPeers || conditions.sharingLimit !== "none" || this.#holdTimer !== undefined) return [];
     const candidates = new Map<string, Candidate>();
     for (const tab of [...this.#tabs.values()].reverse()) {
-      const entries = tab.wishes.wishes.map((wish, at) => {
-        const rank = wish[0] === "named" ? "named" : at === 0 ? "first" : "other";
-        return [rank + wish, tab.pages.get(rank + wish) ?? this.#open(wish, tab, MAX_PARTS[rank])] as const;
+      const entries = tab.hints.hints.map((hint, at) => {
+        const rank = hint[0] === "named" ? "named" : at === 0 ? "first" : "other";
+        return [rank + hint, tab.pages.get(rank + hint) ?? this.#open(hint, tab, MAX_PARTS[rank])] as const;
       });
       tab.pages = new Map(entries);
       const pages = [...tab.pages.values()];
@@ -196,12 +196,12 @@ export class Prefetcher {
     return [...candidates.values()];
   }
 
-  #open(wish: Wish, tab: TabState, maxParts: number): PageFiles {
-    const [kind, url] = wish;
+  #open(hint: PrefetchHint, tab: TabState, maxParts: number): PageFiles {
+    const [kind, url] = hint;
     // Only once: the part may displace another.
     if (kind === "named" && !this.#needed.has(url)) this.#parts.source.need(url);
     if (kind === "named") this.#needed.add(url);
-    const page = filesOf(wish, this.#parts.source);
+    const page = filesOf(hint, this.#parts.source);
     const mayRequest = () => tab.requestedParts < maxParts && ++tab.requestedParts > 0;
     const add = async (route: string) => {
       const { urls, guesses } = await this.#parts.routes.find(route, mayRequest);

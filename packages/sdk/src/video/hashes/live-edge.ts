@@ -3,7 +3,7 @@ import type { PlayedSegment } from "../../client/media/played-segment.ts";
 import type { Playback } from "../../client/playback.ts";
 import { sleep } from "../../platform/timers.ts";
 import { MIN_AHEAD } from "./peer-search.ts";
-import { HAND_OVER_MS, type HashSource, type ServedStream, type ServiceHashes } from "./service-hashes.ts";
+import { type HashSource, KEEP_MS, type ServedStream, type ServiceHashes } from "./service-hashes.ts";
 import type { HashesWait } from "./wait.ts";
 
 /** How long a segment waits for a peer that is being dialled. */
@@ -42,13 +42,13 @@ export class LiveEdge implements HashSource {
     const wasConnected = meeting.isConnected;
     await wait.forList(hashes.request(segment, true));
     // The service downloads only for a viewer who has a peer.
-    if (!wasConnected && meeting.hasCompany && !hashes.listed(segment)) {
+    if (!wasConnected && meeting.hasPeers && !hashes.listed(segment)) {
       await wait.for(meeting.connected, CONNECT_MS);
       if (meeting.isConnected && wait.listMs > 0) await wait.forList(hashes.request(segment, true));
     }
     if (wait.listMs > 0) hashes.decline(segment);
     // The service has hashed it because another viewer is loading it. That one had no hashes, so it could not announce the request.
-    if (!this.#stream.service.mapped && hashes.listed(segment)) await wait.for(sleep(HAND_OVER_MS));
+    if (!this.#stream.service.mapped && hashes.listed(segment)) await wait.for(sleep(KEEP_MS));
   }
 
   seeded(segment: PlayedSegment): void {

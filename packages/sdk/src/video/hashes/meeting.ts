@@ -26,7 +26,7 @@ interface MeetingParts extends Pick<StreamParts, "emitter" | "session"> {
  * viewers whose playlists differ, as HLS and DASH do, or those with stitched adverts.
  */
 export class Meeting {
-  hasCompany = false;
+  hasPeers = false;
   readonly #parts: MeetingParts;
   readonly #title: string;
   /** The least recently played first. */
@@ -43,28 +43,28 @@ export class Meeting {
     this.#title = title;
     void parts.open.then(
       (open) => {
-        open.onCompany = (hasCompany) => {
-          this.hasCompany = hasCompany;
-          if (hasCompany) this.#met.resolve();
+        open.onHasPeers = (hasPeers) => {
+          this.hasPeers = hasPeers;
+          if (hasPeers) this.#met.resolve();
           else this.#met = deferred();
-          if (hasCompany) parts.onNews(true);
+          if (hasPeers) parts.onNews(true);
         };
       },
       () => undefined,
     );
     this.#unlisten = [
-      parts.emitter.on("tracker", ({ state }) => state === "up" && this.hasCompany && parts.onNews(true)),
+      parts.emitter.on("tracker", ({ state }) => state === "up" && this.hasPeers && parts.onNews(true)),
       parts.emitter.on("peer-connected", () => {
         this.#connected.resolve();
         this.#connected = deferred();
-        if (this.hasCompany) parts.onNews(false);
+        if (this.hasPeers) parts.onNews(false);
       }),
     ];
     this.#announce();
   }
 
   get isConnected(): boolean {
-    return this.hasCompany && this.#parts.session.engine.peers().length > 0;
+    return this.hasPeers && this.#parts.session.engine.peers().length > 0;
   }
 
   /** Settles when the next peer connects; undefined while one is connected. */
@@ -82,7 +82,7 @@ export class Meeting {
     if (!isKnown) this.#announce();
   }
 
-  /** Waits for the response to a recent announce, unless there is company already. */
+  /** Waits for the response to a recent announce, unless it has peers already. */
   wait(wait: HashesWait): Promise<void> {
     return wait.for(this.#met.promise, this.#announcedAt + ANNOUNCE_MS - this.#parts.now());
   }

@@ -28,8 +28,8 @@ import { StoredTitle } from "./stored-title.ts";
 import type { StreamParts, Unlisted } from "./stream-parts.ts";
 import type { HashesWait } from "./wait.ts";
 
-/** How long a segment waits for the one before it to be handed over. */
-export const HAND_OVER_MS = second / 4;
+/** How long a segment waits for the one before it to reach `keep`. */
+export const KEEP_MS = second / 4;
 /** Segments from before the engine ran come in a burst, and are reported to the service together. */
 const BATCH_MS = second / 2;
 const MAX_GROUPS = 16;
@@ -142,7 +142,7 @@ export class ServiceHashes {
   /** The service's hashes need one of this viewer's own segments to be compared with. */
   async mayList(segment: PlayedSegment, wait: HashesWait): Promise<boolean> {
     const mayList = () => this.check.passed.has(segment) || this.check.own.of(segment) !== undefined;
-    if (!mayList()) await wait.for(this.check.own.added, HAND_OVER_MS);
+    if (!mayList()) await wait.for(this.check.own.added, KEEP_MS);
     return mayList();
   }
 
@@ -189,7 +189,7 @@ export class ServiceHashes {
   whyNotListed(segment: PlayedSegment): Unlisted {
     const error = this.lists.error(segment.pattern);
     if (error) return refused(error);
-    if (!this.meeting.hasCompany) return "alone";
+    if (!this.meeting.hasPeers) return "alone";
     return this.#declined.get(segment.group) === keyOfSegment(segment) ? "not-on-peers" : "too-early";
   }
 

@@ -5,7 +5,7 @@ import {
   type PlayedSegment,
   type SegmentAddress,
 } from "../../client/media/played-segment.ts";
-import { handOver } from "../../client/media/tee-segment.ts";
+import { teeSegment } from "../../client/media/tee-segment.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import type { LoadedSegment, Playback } from "../../client/playback.ts";
 import { maySeed } from "../../client/policy/sharing.ts";
@@ -100,13 +100,13 @@ export class ServiceStream implements StreamHashes {
     if (this.isLive && playback && playback.live === undefined) return "too-early";
     const segment = this.#loaded(url, rangeAt(offset, sizeBytes), playback);
     const why = this.#hashes.whyNotListed(segment);
-    const { hasCompany } = meeting;
-    const token = hasCompany ? undefined : names.suggestRules(url);
+    const { hasPeers } = meeting;
+    const token = hasPeers ? undefined : names.suggestRules(url);
     if (token) void lists.request("", () => this.#hashes.query({ token }));
     report.count(names.placeOf(segment).folder, "originBytes", sizeBytes);
     const isSmall = sizeBytes <= SMALL_RESOURCE_BYTES;
     if (!isSmall || !this.#isSmall.has(segment.group)) this.#isSmall.set(segment.group, isSmall);
-    if (hasCompany && !isCounted && !this.#edge.includes(playback))
+    if (hasPeers && !isCounted && !this.#edge.includes(playback))
       this.#hashes.withOpen((open) => open.playedUnlisted(shownPath(keyOfSegment(segment)), sizeBytes));
     if (isSmall) return why === "too-early" ? "too-small" : why;
     let hashing: Promise<FileHashes> | undefined;
@@ -121,7 +121,7 @@ export class ServiceStream implements StreamHashes {
     const own = { segment, hashes, isKnown, headers: storableHeaders(url, loaded) };
     check.own.add(own);
     // Nobody will want the old segments of a live stream. Counted ones are handed over because a peer has come.
-    if (!this.#stream.isLive || hasCompany || isCounted) await this.#seed(own, loaded);
+    if (!this.#stream.isLive || hasPeers || isCounted) await this.#seed(own, loaded);
     return why;
   }
 
@@ -220,7 +220,7 @@ export class ServiceStream implements StreamHashes {
     const { environment, session } = this.#parts;
     const { url, range, init, signal = null } = request;
     const headers = { ...init?.headers, ...(range && { range }) };
-    return handOver(
+    return teeSegment(
       request,
       () => environment.fetch(marked(url), { ...init, headers, signal, cache: "no-cache" }),
       {
@@ -259,7 +259,7 @@ export class ServiceStream implements StreamHashes {
     });
     if (!seeds || (hashed && !isOnDisk)) return;
     this.#hashes.offer(segment, false);
-    if (!meeting.hasCompany || !report.hasNews) return;
+    if (!meeting.hasPeers || !report.hasNews) return;
     if (isCounted) this.#hashes.sendOffersSoon();
     else source.seeded(segment);
   }
@@ -269,7 +269,7 @@ export class ServiceStream implements StreamHashes {
     stored.offerTrack(segment).then(
       (places) => {
         for (const place of places) report.offers(place);
-        if (places.length > 0 && meeting.hasCompany && !this.#hashes.isClosed) this.#hashes.sendOffers();
+        if (places.length > 0 && meeting.hasPeers && !this.#hashes.isClosed) this.#hashes.sendOffers();
       },
       () => undefined,
     );
@@ -284,7 +284,7 @@ export class ServiceStream implements StreamHashes {
     const { meeting } = this.#hashes;
     if (mayBeStored) wait.allowRevalidation();
     else await meeting.wait(wait);
-    const mayComeFromPeers = meeting.hasCompany && !wait.request.isStoreOnly;
+    const mayComeFromPeers = meeting.hasPeers && !wait.request.isStoreOnly;
     if (!(mayBeStored || mayComeFromPeers) || this.#isSmall.get(segment.group))
       return this.#hashes.listed(segment);
     const source = this.#sourceFor(wait.request.playback);

@@ -14,7 +14,7 @@ interface DashLoadOptions {
   /** Called once, when the load has ended in any way. */
   readonly onOver: (load: DashSegmentLoad) => void;
   /** Has dash.js load the segment itself. */
-  readonly takeOver: (error: unknown) => void;
+  readonly fallBack: (error: unknown) => void;
 }
 
 /** Progress is reported in steps of at least this, ms, as by an XMLHttpRequest. */
@@ -44,7 +44,7 @@ export class DashSegmentLoad {
     this.#run().catch((error: unknown) => {
       if (this.#isOver) return;
       this.drop();
-      options.takeOver(error);
+      options.fallBack(error);
     });
   }
 

@@ -60,13 +60,13 @@ export function throughRivulet(
         const { context, config, callbacks, stats } = inner;
         if (!changes || stats.aborted) return;
         onShared?.(true);
-        await new Promise<void>((takeOver) => {
+        await new Promise<void>((fallBack) => {
           const load = sharedLoad(
-            { source, context, config, callbacks, stats, isProgressive: false, xhr, takeOver },
+            { source, context, config, callbacks, stats, isProgressive: false, xhr, fallBack },
             player,
             changes,
           );
-          if (!load) return takeOver();
+          if (!load) return fallBack();
           const { abort } = xhr;
           xhr.abort = () => {
             load.destroy();

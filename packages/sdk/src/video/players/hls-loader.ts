@@ -24,7 +24,7 @@ export interface HlsLoadOptions {
   /** That of the request which the page's `fetchSetup` has made. It may have a timeout. */
   readonly signal?: AbortSignal | undefined;
   /** Has hls.js's own loader load the segment, after an error. */
-  readonly takeOver: () => void;
+  readonly fallBack: () => void;
   /** Has it load and copy the segment, in a page without an engine. */
   readonly ownLoader?: ((url: string, startCopy: StartCopy) => void) | undefined;
 }
@@ -179,14 +179,14 @@ export class HlsSegmentLoad {
 
   #fail(error: unknown): void {
     if (this.#isOver) return;
-    const { source, takeOver } = this.#options;
+    const { source, fallBack } = this.#options;
     this.#cancel.abort();
     if (this.#isStreamed) {
       this.#end();
       return this.#onError(RETRIED_STATUS, String(error));
     }
     source.report(error);
-    this.#handTo(takeOver);
+    this.#handTo(fallBack);
   }
 
   /** To hls.js's own loaders, a request that the page's timeout ends is a network error. */

@@ -51,7 +51,7 @@ export class ShakaSegmentLoad implements ShakaOperation {
         (response) => response && this.#end(response),
         (cause: unknown) => {
           if (!this.#isOver() && !this.#isStreamed) options.source.report(cause);
-          this.handOver(cause);
+          this.fallBack(cause);
         },
       );
     });
@@ -73,7 +73,7 @@ export class ShakaSegmentLoad implements ShakaOperation {
   }
 
   /** Lets Shaka's own plugin continue. When the player has received a part of the segment, the attempt fails instead. */
-  handOver(cause: unknown): void {
+  fallBack(cause: unknown): void {
     if (this.#isOver()) return;
     if (this.#isStreamed) return this.#stop(this.#error("HTTP_ERROR", cause, this.#options.requestType));
     this.#handedTo = this.#options.loadPlainly();

@@ -155,7 +155,7 @@ function attachShaka(
     pausePrefetch();
     schemePlugin.detach();
     quality?.close();
-    for (const load of [...loads]) load.handOver("Rivulet was detached.");
+    for (const load of [...loads]) load.fallBack("Rivulet was detached.");
   };
 }
 

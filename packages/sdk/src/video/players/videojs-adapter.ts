@@ -178,7 +178,7 @@ function requestSegment(
   xhr.send = (body) => {
     const { url = options.uri, headers, isGet } = changes;
     const { withCredentials } = xhr;
-    const takeOver = (error: unknown) => {
+    const fallBack = (error: unknown) => {
       source.report(error);
       load = undefined;
       sendPlainly.call(xhr, body);
@@ -189,7 +189,7 @@ function requestSegment(
       const init = isGet
         ? sharedRequest({ ...segment, url, headers, withCredentials, authHeaders, timeoutsMs })
         : leftToPlayer("has a request hook that sets a user or changes the method");
-      return init && new VideojsSegmentLoad({ source, url, init, xhr, takeOver });
+      return init && new VideojsSegmentLoad({ source, url, init, xhr, fallBack });
     });
     if (!load) sendPlainly.call(xhr, body);
   };

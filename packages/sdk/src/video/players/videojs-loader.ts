@@ -13,7 +13,7 @@ interface VideojsLoadOptions {
   /** Opened, and never sent. It gets the response and the events of a request that was. */
   readonly xhr: VhsRequest;
   /** Sends the request after all. */
-  readonly takeOver: (error: unknown) => void;
+  readonly fallBack: (error: unknown) => void;
 }
 
 /** Progress is reported in steps of at least this, ms, as by an XMLHttpRequest. */
@@ -51,7 +51,7 @@ export class VideojsSegmentLoad {
       if (this.#isOver) return;
       this.#close();
       this.#cancel.abort();
-      options.takeOver(error);
+      options.fallBack(error);
     });
   }
 

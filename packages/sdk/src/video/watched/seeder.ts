@@ -79,9 +79,9 @@ function seed(offer: Offer, parts: SeederParts): () => void {
   const { environment, emitter } = parts;
   const contents: ListedSegments[] = [];
   let segments: Promise<readonly IndexedSegment[]> | undefined;
-  let [hasCompany, isClosed, reportedAt] = [false, false, Number.NEGATIVE_INFINITY];
+  let [hasPeers, isClosed, reportedAt] = [false, false, Number.NEGATIVE_INFINITY];
   const reportIfDue = () => {
-    if (!hasCompany || environment.now() - reportedAt < REPEAT_REPORT_MS) return;
+    if (!hasPeers || environment.now() - reportedAt < REPEAT_REPORT_MS) return;
     reportedAt = environment.now();
     void segments?.then((all) => report(offer.playlist, all, parts));
   };
@@ -94,15 +94,15 @@ function seed(offer: Offer, parts: SeederParts): () => void {
       void listed.keep(all.slice(at * MAX_PRIVATE_RESOURCES, (at + 1) * MAX_PRIVATE_RESOURCES), false);
     }
   };
-  const onCompany = (has: boolean) => {
-    hasCompany = has;
+  const onHasPeers = (has: boolean) => {
+    hasPeers = has;
     if (has && !segments) {
       segments = offer.segments();
       void segments.then(fill);
     }
     reportIfDue();
   };
-  contents.push(open(offer, parts, onCompany));
+  contents.push(open(offer, parts, onHasPeers));
   const unlisten = emitter.on("peer-connected", reportIfDue);
   return () => {
     isClosed = true;
@@ -111,7 +111,7 @@ function seed(offer: Offer, parts: SeederParts): () => void {
   };
 }
 
-function open(offer: Offer, parts: SeederParts, onCompany?: (hasCompany: boolean) => void): ListedSegments {
+function open(offer: Offer, parts: SeederParts, onHasPeers?: (hasPeers: boolean) => void): ListedSegments {
   const { playlist, swarm, playing, isAnnounced } = offer;
   const ignore = () => undefined;
   const listed = new parts.ListedSegments({ playlist, isLive: false }, parts, {
@@ -119,7 +119,7 @@ function open(offer: Offer, parts: SeederParts, onCompany?: (hasCompany: boolean
     onStale: ignore,
   });
   listed.open.then((opened) => {
-    opened.onCompany = onCompany;
+    opened.onHasPeers = onHasPeers;
     opened.input({
       type: "meet",
       content: opened.manifest.content,

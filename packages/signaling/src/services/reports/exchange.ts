@@ -38,7 +38,7 @@ export class AudienceExchange {
   readonly #startedAt: number;
   readonly #awaited = new Map<number, (from: ProcessId, response: AudienceResponse) => void>();
   readonly #snapshots = new Map<string, Snapshot>();
-  #hasHandedOver = false;
+  #hasTransferred = false;
   #lastId = 0;
 
   constructor(parts: ExchangeParts) {
@@ -56,21 +56,21 @@ export class AudienceExchange {
   }
 
   /** To be called after the last report. The youngest process gets the figures: a rolling restart stops it last, or never. */
-  async handOver(): Promise<void> {
+  async transfer(): Promise<void> {
     const { audience, runtime, cluster } = this.#parts;
     if (audience.ledger.isEmpty || cluster.others() === 0) return;
     const responses = await this.#request({ type: "stopping" });
-    const [heir] = [...responses]
+    const [successor] = [...responses]
       .flatMap(([id, one]) =>
-        one.type === "heir" && one.startedAt !== undefined ? [{ id, at: one.startedAt }] : [],
+        one.type === "successor" && one.startedAt !== undefined ? [{ id, at: one.startedAt }] : [],
       )
       .sort((a, b) => b.at - a.at);
-    if (!heir || this.#hasHandedOver) return;
-    this.#hasHandedOver = true;
-    for (const row of audience.ledger.handOver(runtime.epochNow()))
-      this.#send({ type: "inherit", rows: [row], strata: [] }, heir.id);
+    if (!successor || this.#hasTransferred) return;
+    this.#hasTransferred = true;
+    for (const row of audience.ledger.transfer(runtime.epochNow()))
+      this.#send({ type: "inherit", rows: [row], strata: [] }, successor.id);
     const fetched = audience.ledger.fetched.read(runtime.epochNow());
-    this.#send({ type: "inherit", rows: [], strata: audience.ledger.strata.all, fetched }, heir.id);
+    this.#send({ type: "inherit", rows: [], strata: audience.ledger.strata.all, fetched }, successor.id);
   }
 
   async #gather(selection: Selection): Promise<Part[]> {
@@ -114,17 +114,17 @@ export class AudienceExchange {
   #receive(text: string): void {
     const { audience, runtime } = this.#parts;
     const received = decodeAudienceMessage(text);
-    if (!received || received.from === runtime.processId || this.#hasHandedOver) return;
+    if (!received || received.from === runtime.processId || this.#hasTransferred) return;
     const { from, message } = received;
     switch (message.type) {
       case "status":
         return this.#send({ type: "part", id: message.id, part: audience.part(message.selection) }, from);
       case "stopping": {
         const offer = !this.#parts.admission.isDraining && { startedAt: this.#startedAt };
-        return this.#send({ type: "heir", id: message.id, ...offer }, from);
+        return this.#send({ type: "successor", id: message.id, ...offer }, from);
       }
       case "part":
-      case "heir":
+      case "successor":
         return this.#awaited.get(message.id)?.(from, message);
       case "inherit":
         if (message.fetched) audience.ledger.fetched.merge(message.fetched);

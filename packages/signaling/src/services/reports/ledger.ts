@@ -17,7 +17,7 @@ export interface LedgerRow extends Place, Publicity {
 }
 
 /** A row on its way from a process that stops to one that continues. */
-export interface HandedRow extends Place, Readonly<Publicity> {
+export interface TransferredRow extends Place, Readonly<Publicity> {
   readonly siteStanding: number;
   readonly standing: number;
   readonly steps: Readonly<Record<Period, Steps>>;
@@ -84,9 +84,9 @@ export class Ledger {
     this.#sites.elect(sites, elapsedMs, now);
     this.#titles.elect(titles, elapsedMs, now);
     for (const [key, row] of [...this.#rows]) {
-      const heir = this.rowOf(row);
-      if (heir === row) continue;
-      heir.history.merge(row.history.read(epoch));
+      const successor = this.rowOf(row);
+      if (successor === row) continue;
+      successor.history.merge(row.history.read(epoch));
       this.#rows.delete(key);
     }
     for (const [key, { history }] of this.#rows) {
@@ -97,7 +97,7 @@ export class Ledger {
     this.strata.expire(epoch, (site) => this.hasSite(site));
   }
 
-  handOver(epoch: number): HandedRow[] {
+  transfer(epoch: number): TransferredRow[] {
     return [...this.#rows].map(([key, { site, title, isShared, marks, history }]) => ({
       site,
       title,
@@ -109,7 +109,7 @@ export class Ledger {
     }));
   }
 
-  inherit(rows: readonly HandedRow[], strata: readonly Stratum[], now: number): void {
+  inherit(rows: readonly TransferredRow[], strata: readonly Stratum[], now: number): void {
     for (const handed of rows) {
       const isAdopted = handed.site !== "" && this.#sites.adopt(handed.site, handed.siteStanding, now);
       if (isAdopted && handed.title !== "") this.#titles.adopt(keyOf(handed), handed.standing, now);

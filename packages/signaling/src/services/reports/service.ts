@@ -68,7 +68,7 @@ export class Reports implements Service {
   }
 
   stop(): Promise<void> {
-    return this.#exchange.handOver();
+    return this.#exchange.transfer();
   }
 
   api(): Partial<SignalingServer> {

@@ -111,7 +111,7 @@ export function accept(credential: Credential, name: string, nowMs: number): voi
   if (credential.firstFile !== file) credential.acceptedAtMs = nowMs;
 }
 
-export class OriginHabits {
+export class OriginCapabilities {
   readonly #clock: Clock;
   readonly #sessions: readonly RegExp[];
   readonly #folders: ByteCache<Folder>;

@@ -5,7 +5,7 @@ import { MAX_JOINS } from "../common/shared-work.ts";
 import { contradicts, hasValidator, tagOf } from "../origin/response-head.ts";
 import type { Lookup } from "./digest-source.ts";
 import type { DigestStore } from "./digest-store.ts";
-import { accept, type OriginHabits } from "./origin-capabilities.ts";
+import { accept, type OriginCapabilities } from "./origin-capabilities.ts";
 import { isSameDigest } from "./piece-digest.ts";
 import { fits, idOf, type Version, type VersionParts } from "./versions.ts";
 
@@ -15,7 +15,7 @@ const SEGMENT_MAX_AGE_MS = 60 * minute;
 const MAX_VERSIONS = 4;
 
 interface OriginVersionsParts extends VersionParts {
-  readonly habits: OriginHabits;
+  readonly capabilities: OriginCapabilities;
   readonly store: DigestStore | undefined;
 }
 
@@ -128,7 +128,7 @@ export class OriginVersions {
       if (kind === "vod" && isOneOfMany && versions.some((one) => one.credential)) problems.varies(name);
       folder.hasValidators ||= hasValidator(validators);
     }
-    if (same?.credential && !isElsewhere) this.#parts.habits.join(credential, same.credential);
+    if (same?.credential && !isElsewhere) this.#parts.capabilities.join(credential, same.credential);
     const version: Version = {
       outcome: same && same.outcome.mediaType === found.outcome.mediaType ? same.outcome : found.outcome,
       validators,
@@ -150,7 +150,7 @@ export class OriginVersions {
     given: Version,
     now: Pick<Version, "validators">,
   ): void {
-    if (given.via !== via) this.#parts.habits.part(credential);
+    if (given.via !== via) this.#parts.capabilities.part(credential);
     if (hasValidator(now.validators) && !contradicts(given.validators, now.validators)) folder.misled();
     // One deployment changes many segments.
     if (given.changes === folder.changes)
@@ -167,12 +167,12 @@ export class OriginVersions {
 
   /** Unless a digest is in memory, takes that of the segment's live playlist, or one from disk. The origin has to confirm it. */
   async #load(lookup: Lookup): Promise<void> {
-    const { versions, habits } = this.#parts;
+    const { versions, capabilities } = this.#parts;
     const { id, kind, name, folder } = lookup;
     const live = versions.has(id) ? [] : (versions.get(idOf({ ...lookup, isFinished: true })) ?? []);
     const current = live.filter(
       ({ changes, hashedAtMs }) =>
-        changes === habits.folderOf(name, true).changes && hashedAtMs > folder.changedAtMs,
+        changes === capabilities.folderOf(name, true).changes && hashedAtMs > folder.changedAtMs,
     );
     if (current.length > 0)
       versions.set(
