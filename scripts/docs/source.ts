@@ -1,7 +1,6 @@
 // Finds declarations and their comments by syntax alone: that needs no build, and parses few files.
 import { readdirSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-// TypeScript 7 has no stable API for its parser.
 import ts from "@typescript/typescript6";
 import { root } from "../root.ts";
 

@@ -1,7 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-// TypeScript 7 has no stable interface for programs.
 import ts from "@typescript/typescript6";
 import { root } from "../../scripts/root.ts";
 

@@ -83,6 +83,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^(scheduler|Scheduler\.yield) in node_modules\/@noble/, "falls back to a timer"],
   [/^\?\.truncate in node_modules\/multiformats/, "an option of its hashers, not the browser's method"],
   [/^PerformanceResourceTiming\.transferSize in client\/bandwidth\//, "without it there is no estimate"],
+  [/\.contentType in page\/advice\/inspection/, "without it, the URL alone shows a stream"],
   [/\.responseStatus in page\/advice\//, "without it, only the browser names a CORS error"],
   [
     /^Response\.json in (page\/advice\/probes|share\/element\/settings)/,
@@ -161,7 +162,7 @@ test("the check finds globals, members, options and selectors, and passes over o
     "selector :is",
     "selector :not(list)",
   ]);
-  assert.deepEqual(findBrokenOptionalCalls("a?.(...b); a(...b, c); a?.b(...c, d)"), ["a?.b(...c, d)"]);
+  assert.deepEqual(findBrokenOptionalCalls(["a?.(...b); a(...b, c); a?.b(...c, d)"]), ["a?.b(...c, d)"]);
 });
 
 test("the built scripts have no syntax that one of the oldest browsers lacks", async () => {
@@ -170,8 +171,8 @@ test("the built scripts have no syntax that one of the oldest browsers lacks", a
     const code = readFileSync(file, "utf8");
     const [lowered, unchanged] = await Promise.all([transform(code, { target, supported }), transform(code)]);
     assert.ok(lowered.code === unchanged.code, `${basename(file)} has syntax that esbuild would lower`);
-    assert.deepEqual(findBrokenOptionalCalls(code), [], basename(file));
     // esbuild turns such a literal into a call of RegExp, which throws in Safari before 16.4.
     assert.ok(!/\(\?<[=!]/.test(code), `${basename(file)} has a lookbehind assertion`);
   }
+  assert.deepEqual(findBrokenOptionalCalls(builtForBrowsers().map((file) => readFileSync(file, "utf8"))), []);
 });

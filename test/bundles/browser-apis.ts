@@ -2,7 +2,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join, relative, resolve } from "node:path";
 import type { CompatData, CompatStatement, Identifier } from "@mdn/browser-compat-data";
-import ts from "@typescript/typescript6";
+import * as ts from "typescript/ast";
+import { createFileSystemLayer } from "typescript/fs";
+import { API, ModuleKind, type NodeHandle, type Type } from "typescript/sync";
 import { OLDEST_BROWSERS } from "../../scripts/build/browser.ts";
 import { root } from "../../scripts/root.ts";
 
@@ -111,133 +113,191 @@ function newInSelector(selector: string): string[] {
 
 /** Each use, as `FEATURE in PATH`, sorted. `?.name` is a member of an interface that the sources declare themselves. */
 export function findTooNew(sources: ReadonlyMap<string, string>): string[] {
-  const program = programOf(sources);
-  const checker = program.getTypeChecker();
-  const files = [...sources.keys()].flatMap((path) => program.getSourceFile(path) ?? []);
-  const isBuiltIn = (node: ts.Node) => program.isSourceFileDefaultLibrary(node.getSourceFile());
+  using compiler = new API({ cwd: root });
+  const { program, checker } = projectOf(compiler, sources);
 
   /** Names that the sources give a value somewhere: as members of their own interfaces these are no browser's. */
   const implemented = new Set<string>();
-  for (const file of files)
-    walk(file, (node) => {
-      if ((ts.isClassElement(node) || ts.isObjectLiteralElementLike(node)) && node.name)
-        implemented.add(node.name.getText(file));
+  const members: { receiver: ts.Node; name: string }[] = [];
+  const globals: ts.Identifier[] = [];
+  const loops: ts.Expression[] = [];
+  const calls: Call[] = [];
+  for (const path of sources.keys())
+    walk(program.getSourceFile(path), (node) => {
+      if (ts.isCallExpression(node) || ts.isNewExpression(node)) {
+        if (SELECTING.test(calleeOf(node)) || NEW_ARGUMENTS.get(calleeOf(node))?.length) calls.push(node);
+      } else if (ts.isForOfStatement(node) && node.awaitModifier) loops.push(node.expression);
+      else if (ts.isIdentifier(node) && SUSPECTS.has(node.text)) {
+        const { parent, text: name } = node;
+        if (ts.isPropertyAccessExpression(parent) && parent.name === node)
+          members.push({ receiver: parent.expression, name });
+        else if (ts.isBindingElement(parent) && (parent.propertyName ?? parent.name) === node) {
+          if (ts.isObjectBindingPattern(parent.parent)) members.push({ receiver: parent.parent, name });
+        } else if (
+          (ts.isClassElement(parent) || ts.isObjectLiteralElementLike(parent)) &&
+          ts.getNameOfDeclaration(parent) === node
+        )
+          implemented.add(name);
+        else if (TOO_NEW.has(name) || TOO_NEW.has(`Window.${name}`)) globals.push(node);
+      }
     });
 
-  const ofMember = (receiver: ts.Node, name: string): string[] => {
-    const type = checker.getTypeAtLocation(receiver).getNonNullableType();
-    return (type.isUnion() ? type.types : [type]).flatMap((part) => {
-      const apparent = checker.getApparentType(part);
-      const declarations = apparent.getProperty(name)?.declarations ?? [];
-      if (declarations.some(isBuiltIn)) {
-        const owners = [...ancestry(apparent), ...declarations.map(ownerOf)].map(mdnName);
-        if (apparent.getProperty("BYTES_PER_ELEMENT")) owners.push("TypedArray");
-        return owners.includes("Window")
-          ? [name, `Window.${name}`]
-          : owners.map((owner) => `${owner}.${name}`);
-      }
-      const isDeclaredOnly = declarations.length > 0 && declarations.every(ts.isTypeElement);
-      return isDeclaredOnly && !implemented.has(name) && !OLD_MEMBERS.has(name) ? [`?.${name}`] : [];
-    });
-  };
-  const candidates = (node: ts.Node): string[] => {
-    if (ts.isForOfStatement(node) && node.awaitModifier)
-      return ancestry(checker.getTypeAtLocation(node.expression)).map((name) => `${name}.@@asyncIterator`);
-    if (!ts.isIdentifier(node) || !SUSPECTS.has(node.text)) return [];
-    const { parent, text } = node;
-    if (ts.isPropertyAccessExpression(parent) && parent.name === node)
-      return ofMember(parent.expression, text);
-    if (ts.isBindingElement(parent) && (parent.propertyName ?? parent.name) === node)
-      return ts.isObjectBindingPattern(parent.parent) ? ofMember(parent.parent, text) : [];
-    const declarations = checker.getSymbolAtLocation(node)?.declarations ?? [];
-    const isGlobal = declarations.some((one) => isBuiltIn(one) && !ts.isTypeElement(one));
-    return isGlobal ? [text, `Window.${text}`] : [];
-  };
+  function* ofMember(receiver: Type, name: string) {
+    const type = receiver.isObjectType() ? receiver : yield* receiver.getApparentType.gen();
+    const declarations = (yield* type.getProperty.gen(name))?.declarations ?? [];
+    if (declarations.some(isBuiltIn)) {
+      const owners = [...ancestry(type), ...declarations.map(ownerOf)].map(mdnName);
+      if (owners.some((owner) => /\d(Clamped)?Array$/.test(owner))) owners.push("TypedArray");
+      return owners.includes("Window") ? [name, `Window.${name}`] : owners.map((owner) => `${owner}.${name}`);
+    }
+    if (implemented.has(name) || OLD_MEMBERS.has(name)) return [];
+    return declarations.length > 0 && declarations.every(isTypeElement) ? [`?.${name}`] : [];
+  }
 
   /** Such as `EventTarget.addEventListener(signal)`. An option is found by the argument's type, wherever that object was made. */
-  const ofArguments = (call: ts.CallExpression | ts.NewExpression): string[] => {
-    const { expression, arguments: given = [] } = call;
-    const callee = ts.isPropertyAccessExpression(expression) ? expression.name.text : expression.getText();
-    const [first] = given;
-    if (first && SELECTING.test(callee)) {
-      const type = checker.getTypeAtLocation(first);
-      return newInSelector(type.isStringLiteral() ? type.value : first.getText());
+  function* ofArguments(call: Call) {
+    const given = [...(call.arguments ?? [])];
+    const callee = calleeOf(call);
+    if (!given[0]) return [];
+    if (SELECTING.test(callee)) {
+      const type = yield* checker.getTypeAtLocation.gen(given[0]);
+      return newInSelector(type.isStringLiteralType() ? type.value : given[0].getText());
     }
+    const { declaration } = yield* checker.getResolvedSignature.gen(call);
+    if (!declaration || !isBuiltIn(declaration)) return [];
+    const declaredBy = mdnName(ownerOf(declaration));
+    const { parameters } = declaration.resolve() as ts.SignatureDeclaration;
+    const passed = parameters
+      .slice(0, given.length)
+      .map(({ name }) => (ts.isIdentifier(name) ? name.text : ""));
     const suspects = NEW_ARGUMENTS.get(callee) ?? [];
-    const signature = first && suspects.length > 0 ? checker.getResolvedSignature(call) : undefined;
-    if (!signature?.declaration || !isBuiltIn(signature.declaration)) return [];
-    const declaredBy = mdnName(ownerOf(signature.declaration));
-    const parameters = signature.parameters.slice(0, given.length).map(({ name }) => name);
+    const options = new Set<string>();
     // What only a built-in type has, such as `RTCConfiguration`, has not been set.
-    const options = given
-      .flatMap((argument) => propertiesOf(checker.getTypeAtLocation(argument)))
-      .filter(({ declarations = [] }) => !declarations.some(isBuiltIn))
-      .map(({ name }) => name);
+    for (const type of (yield* checker.getTypeAtLocation.gen(given)).flatMap(partsOf))
+      for (const { name, declarations } of propertiesOf(type))
+        if (!declarations.some(isBuiltIn)) options.add(name);
     return suspects
-      .filter(
-        ({ owner, name }) => options.includes(name) || (owner === declaredBy && parameters.includes(name)),
-      )
+      .filter(({ owner, name }) => options.has(name) || (owner === declaredBy && passed.includes(name)))
       .map(({ owner, name }) => `${owner}.${callee}(${name})`);
-  };
+  }
 
   const uses = new Set<string>();
-  for (const file of files)
-    walk(file, (node) => {
-      const feature = candidates(node).find((name) => TOO_NEW.has(name) || name.startsWith("?."));
-      const isCall = ts.isCallExpression(node) || ts.isNewExpression(node);
-      for (const use of [feature ?? [], isCall ? ofArguments(node) : []].flat())
-        uses.add(`${use} in ${relative(root, file.fileName).replace("packages/sdk/src/", "")}`);
-    });
+  const add = (node: ts.Node, feature: string) =>
+    uses.add(
+      `${feature} in ${relative(root, node.getSourceFile().fileName).replace("packages/sdk/src/", "")}`,
+    );
+  const addTooNew = (node: ts.Node, candidates: string[]) => {
+    const feature = candidates.find((name) => TOO_NEW.has(name) || name.startsWith("?."));
+    if (feature) add(node, feature);
+  };
+  // The checker is another process, so requests go in batches, and each member of a type is looked up once.
+  const receivers = checker.getTypeAtLocation(members.map(({ receiver }) => receiver));
+  const lookups = members.flatMap(({ receiver, name }, at) =>
+    partsOf(receivers[at] as Type).map((part) => ({ receiver, name, type: withoutTypeArguments(part) })),
+  );
+  const groups = [...Map.groupBy(lookups, ({ type, name }) => `${type.id} ${name}`).values()];
+  const found = compiler.batch(
+    ...groups.map((group) => {
+      const { type, name } = group[0] as (typeof lookups)[number];
+      return ofMember(type, name);
+    }),
+  );
+  for (const [at, group] of groups.entries())
+    for (const { receiver } of group) addTooNew(receiver, found[at] ?? []);
+  const symbols = checker.getSymbolAtLocation(globals);
+  for (const [at, node] of globals.entries())
+    if (symbols[at]?.declarations.some((one) => isBuiltIn(one) && !isTypeElement(one)))
+      addTooNew(node, [node.text, `Window.${node.text}`]);
+  for (const node of loops)
+    addTooNew(
+      node,
+      ancestry(checker.getTypeAtLocation(node)).map((name) => `${name}.@@asyncIterator`),
+    );
+  for (const [at, features] of compiler.batch(...calls.map(ofArguments)).entries())
+    for (const feature of features) add(calls[at] as Call, feature);
   return [...uses].sort();
 }
 
-function propertiesOf(type: ts.Type): ts.Symbol[] {
-  return type.isUnion() ? type.types.flatMap(propertiesOf) : type.getProperties();
+type Call = ts.CallExpression | ts.NewExpression;
+
+function calleeOf({ expression }: Call): string {
+  const name = ts.isPropertyAccessExpression(expression) ? expression.name : expression;
+  return ts.isIdentifier(name) ? name.text : "";
+}
+
+function isBuiltIn({ path }: NodeHandle): boolean {
+  return /\/lib\.[\w.]+\.d\.ts$/.test(path);
+}
+
+function propertiesOf(type: Type) {
+  return type.isObjectType() || type.isIntersectionType() ? withoutTypeArguments(type).getProperties() : [];
+}
+
+function partsOf(type: Type): readonly Type[] {
+  return type.isUnionType() ? type.getTypes() : [type];
+}
+
+function withoutTypeArguments(type: Type): Type {
+  return type.isTypeReference() ? type.getTarget() : type;
+}
+
+function isTypeElement(declaration: NodeHandle): boolean {
+  const node = declaration.resolve();
+  return node !== undefined && ts.isTypeElement(node);
 }
 
 /** The calls such as `a?.(...b, c)`, which throw before Chromium 91 if `a` is undefined (v8:11558). */
-export function findBrokenOptionalCalls(code: string): string[] {
-  const file = ts.createSourceFile("script.js", code, ts.ScriptTarget.ESNext);
+export function findBrokenOptionalCalls(scripts: readonly string[]): string[] {
+  using compiler = new API({ cwd: root });
   const found: string[] = [];
-  walk(file, (node) => {
-    if (ts.isCallChain(node) && node.arguments.slice(0, -1).some(ts.isSpreadElement))
-      found.push(node.getText(file));
-  });
+  for (const code of scripts) {
+    using parsed = compiler.createSourceFile("script.js", code);
+    const visit = (node: ts.Node) => {
+      const text = code.slice(node.pos, node.end);
+      if (!text.includes("?.") || !text.includes("...")) return;
+      if (ts.isCallChain(node) && node.arguments.slice(0, -1).some(ts.isSpreadElement))
+        found.push(text.trim());
+      node.forEachChild(visit);
+    };
+    visit(parsed.sourceFile);
+  }
   return found;
 }
 
-function programOf(sources: ReadonlyMap<string, string>): ts.Program {
-  const options: ts.CompilerOptions = {
+function projectOf(compiler: API, sources: ReadonlyMap<string, string>) {
+  const compilerOptions = {
     target: ts.ScriptTarget.ESNext,
-    module: ts.ModuleKind.Preserve,
+    module: ModuleKind.Preserve,
     allowJs: true,
     allowImportingTsExtensions: true,
     noEmit: true,
     types: [],
   };
-  const host = ts.createCompilerHost(options);
-  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
-  host.readFile = (path) => sources.get(path) ?? ts.sys.readFile(path);
-  return ts.createProgram([...sources.keys()], options, host);
+  const { operation } = compiler.createSnapshot({
+    fileSystem: createFileSystemLayer([...sources]),
+    createPrograms: [{ rootFiles: [...sources.keys()], compilerOptions }],
+  });
+  return operation.createdPrograms[0].getProject();
 }
 
 /** Visits what runs, and no types. */
-function walk(node: ts.Node, visit: (node: ts.Node) => void): void {
-  const isType = ts.isTypeNode(node) && !ts.isExpressionWithTypeArguments(node);
-  if (isType || ts.isInterfaceDeclaration(node)) return;
+function walk(node: ts.Node | undefined, visit: (node: ts.Node) => void): void {
+  if (!node || ts.isInterfaceDeclaration(node)) return;
+  if (ts.isTypeNode(node) && !ts.isExpressionWithTypeArguments(node)) return;
   visit(node);
-  ts.forEachChild(node, (child) => walk(child, visit));
+  node.forEachChild((child) => walk(child, visit));
 }
 
 /** The names of a type and of those that it extends. */
-function ancestry(type: ts.Type): string[] {
-  if (type.isUnionOrIntersection()) return type.types.flatMap(ancestry);
-  const bases = ((type as ts.TypeReference).target ?? type).getBaseTypes() ?? [];
+function ancestry(type: Type): string[] {
+  if (type.isUnionType() || type.isIntersectionType()) return type.getTypes().flatMap(ancestry);
+  const bases = withoutTypeArguments(type).getBaseTypes() ?? [];
   return [type.getSymbol()?.name ?? "", ...bases.flatMap(ancestry)];
 }
 
 /** The interface that declares a member, or the variable, as in `declare var URL: { canParse(…) }`. */
-function ownerOf({ parent }: ts.Declaration): string {
+function ownerOf(declaration: NodeHandle): string {
+  const { parent } = declaration.resolve() as ts.Node;
   if (ts.isSourceFile(parent)) return "Window";
   const owner = ts.isTypeLiteralNode(parent) || ts.isModuleBlock(parent) ? parent.parent : parent;
   return ts.getNameOfDeclaration(owner as ts.Declaration)?.getText() ?? "";
