@@ -3,6 +3,7 @@ import { join, relative } from "node:path";
 import { chromeLauncher } from "@web/test-runner";
 import { build } from "esbuild";
 import { CHROMIUM_ARGS, findProgram } from "./scripts/setup/programs.ts";
+import { WITHOUT_GPU } from "./test/support/chromium.ts";
 
 const minute = 60_000;
 const rootDir = import.meta.dirname;
@@ -15,7 +16,8 @@ export default {
     chromeLauncher({
       launchOptions: {
         executablePath: findProgram("chromium-headless-shell"),
-        args: CHROMIUM_ARGS,
+        args: [...CHROMIUM_ARGS, ...WITHOUT_GPU],
+        networkEnabled: false,
       },
     }),
   ],

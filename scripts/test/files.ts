@@ -64,6 +64,7 @@ export async function compileTests(files: readonly string[], outdir: string): Pr
     target: "node26",
     conditions: ["rivulet-source"],
     sourcemap: "linked",
+    sourcesContent: false,
     metafile: true,
     logLevel: "error",
     plugins: [packagesOutside],
@@ -128,16 +129,11 @@ function ownNeedsOf(file: string) {
 
 /**
  * Writes a script for each process: one for the tests that `together` gives the same name, and one for each isolated test.
- * Those with most files start first: a long one that started last would leave the other cores idle.
+ * Node starts them in the order of these names.
  */
 export function writeRuns(tests: readonly Test[], outdir: string, together: (test: Test) => string) {
   const runs = Map.groupBy(tests, (test) => (test.isAlone ? test.file : together(test)));
-  // Node starts them in the order of their names.
-  return [...runs]
-    .sort(([, a], [, b]) => b.length - a.length)
-    .map(([name, own], at) =>
-      writeRun(outdir, `${String(at).padStart(3, "0")}-${name}`, { files: own.map(({ file }) => file) }),
-    );
+  return [...runs].map(([name, own]) => writeRun(outdir, name, { files: own.map(({ file }) => file) }));
 }
 
 /**

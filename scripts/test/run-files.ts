@@ -15,6 +15,8 @@ const EXIT_LIMIT_MS = 60_000;
 
 /** `folder` has the compiled tests. This process runs all `files`, and shares those that are `waiting` with other processes. */
 export async function runFiles(folder: string, files: string[], waiting: string[]) {
+  // For the commands and servers that tests start, many times each.
+  process.env.NODE_COMPILE_CACHE = join(folder, "code-cache");
   const meter = startCpuMeter(process.pid);
   // The first file pays for the start of the process.
   let before = { cpuSeconds: 0, seconds: 0 };

@@ -1,7 +1,5 @@
 // What `npm test` consists of, in order. A stage is a way to run tests; what a test needs it says itself (files.ts).
 import { availableParallelism } from "node:os";
-import { dirname, join } from "node:path";
-import { root } from "../root.ts";
 import { type Test, writeQueue, writeRuns } from "./files.ts";
 
 const minute = 60_000;
@@ -10,8 +8,22 @@ const LIMIT = 115 * minute;
 const CORES = availableParallelism();
 /** More processes than cores, because tests wait for sockets, programs and playback. */
 const JOBS = CORES + 2;
-/** Run through Node, not from node_modules/.bin: not every package marks its command as executable. */
-const packageCommand = (path: string): CommandLine => [process.execPath, join(root, "node_modules", path)];
+
+/** For processes that live for seconds, while no core is free for V8's background threads. */
+const V8_FLAGS = [
+  // TurboFan takes longer to compile most hot functions than they then run. Maglev still compiles them.
+  "--invocation-count-for-turbofan=100000",
+  "--invocation-count-for-osr=5000",
+  // Fewer garbage collections, on one thread.
+  "--max-semi-space-size=16",
+  "--initial-old-space-size=128",
+  "--no-memory-reducer",
+  "--no-flush-bytecode",
+  "--single-threaded-gc",
+];
+
+/** Go's idle threads spin, and other stages need the cores. For esbuild and tsc. */
+const FEW_THREADS = { GOMAXPROCS: `${Math.ceil(CORES / 2)}` };
 
 type CommandLine = [program: string, ...args: string[]];
 
@@ -21,6 +33,7 @@ export interface Stage {
   readonly takes?: (file: string) => boolean;
   /** `folder` has the compiled tests, and `jobs` limits its processes. */
   readonly command: (tests: readonly Test[], folder: string, jobs?: number) => CommandLine;
+  readonly env?: Readonly<Record<string, string>>;
   /** It runs at the same time as the stage before it. */
   readonly isParallel?: boolean;
   /** It uses the npm registry. */
@@ -30,19 +43,29 @@ export interface Stage {
 }
 
 export const STAGES: readonly Stage[] = [
-  { name: "build", command: () => [process.execPath, "scripts/build/build.ts", "--quiet"] },
+  {
+    name: "build",
+    env: FEW_THREADS,
+    command: () => [process.execPath, ...V8_FLAGS, "scripts/build/build.ts", "--quiet"],
+  },
   {
     name: "lint",
     isParallel: true,
-    command: () => [...packageCommand("@biomejs/biome/bin/biome"), "check", "--colors=off", "."],
+    command: () => [process.execPath, "node_modules/@biomejs/biome/bin/biome", "check", "--colors=off", "."],
   },
-  { name: "typecheck", isParallel: true, command: () => [process.execPath, "scripts/typecheck.ts"] },
+  {
+    name: "typecheck",
+    env: FEW_THREADS,
+    isParallel: true,
+    command: () => [process.execPath, "scripts/typecheck.ts"],
+  },
   {
     name: "unit",
+    env: FEW_THREADS,
     takes: (file) => !isBrowserTest(file) && !isPageTest(file) && !isInstallTest(file),
     command: (tests, folder, jobs = JOBS) =>
       nodeTest(
-        // A single folder would leave the other cores idle.
+        // A single group would leave the other cores idle.
         new Set(tests.map(processOf)).size === 1
           ? writeQueue(tests, folder, Math.min(jobs, CORES))
           : writeRuns(tests, folder, processOf),
@@ -52,10 +75,13 @@ export const STAGES: readonly Stage[] = [
   {
     // What only a browser has, such as IndexedDB. They run in it, so that all of them need one.
     name: "browser",
+    env: FEW_THREADS,
     isParallel: true,
     takes: isBrowserTest,
     command: (tests) => [
-      ...packageCommand("@web/test-runner/dist/bin.js"),
+      process.execPath,
+      ...V8_FLAGS,
+      "node_modules/@web/test-runner/dist/bin.js",
       ...["--config", "web-test-runner.config.mjs", "--files", ...tests.map(({ file }) => file)],
     ],
   },
@@ -76,11 +102,24 @@ export const STAGES: readonly Stage[] = [
 ];
 
 /**
- * Names a unit test's process. A folder such as test/sdk/client shares one with its subfolders, so that V8 optimises
- * their code once. The order is the same in every run, and so is the effect of a global that a test did not restore.
+ * The unit tests that share a process, so that V8 compiles their code once. The longest start first: one that started
+ * last would leave the other cores idle.
  */
+const PROCESSES = [
+  /^test\/signaling\/services\//,
+  /^test\/(simulator|sdk\/(engine|overlay|room|runtime))\//,
+  /^test\/sdk\/video\//,
+  /^test\/sdk\/(cli|share)\//,
+  /^test\/signaling\//,
+  /^test\/sdk\/(client|ipfs|page|site)\//,
+  /^test\/(demo|released)\//,
+  /^test\/(api|bundles|docs|scripts|structure)\//,
+  /^test\//,
+];
+
+/** Names a unit test's process. The order is the same in every run, and so is the effect of a global that a test did not restore. */
 function processOf({ file }: Test) {
-  return file.endsWith(".full.test.ts") ? file : dirname(file).split("/").slice(0, 3).join("/");
+  return file.endsWith(".full.test.ts") ? file : `group-${PROCESSES.findIndex((paths) => paths.test(file))}`;
 }
 
 /** Where the files are that take minutes. One that started last would leave a core idle. */
@@ -107,8 +146,7 @@ function isInstallTest(file: string) {
 export function nodeTest(runs: readonly string[], processes: number): CommandLine {
   return [
     process.execPath,
-    // Tests allocate many short-lived objects: simulations take an eighth less time with a larger young generation.
-    "--max-semi-space-size=32",
+    ...V8_FLAGS,
     // Node reports its experimental mock timers with `console.error`, whose calls some tests count.
     "--disable-warning=ExperimentalWarning",
     "--test",

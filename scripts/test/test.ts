@@ -30,6 +30,9 @@ because a program that they need is missing.`;
 const request = readArguments();
 if (request.watch) await watchTests(process.argv.slice(2).filter((argument) => argument !== "--watch"));
 
+// esbuild and tsc are Go programs, which otherwise spend a fifth of their time on garbage collection.
+process.env.GOGC ??= "300";
+
 const startedAt = performance.now();
 const totals = { passed: 0, failed: 0, notRun: 0 };
 const meter = startCpuMeter(process.pid);
@@ -109,6 +112,7 @@ async function runStage(stage: Stage, tests: readonly Test[]) {
     args,
     env: {
       ...writingTo(join(folder, stage.name)),
+      ...stage.env,
       // With this variable Node parses all root certificates as it starts, which triples its start time.
       ...(!stage.isOnline && { NODE_EXTRA_CA_CERTS: undefined }),
       RIVULET_TEST_FULL: request.full ? "1" : "",
