@@ -7,7 +7,7 @@ import type { BrowserContext, Page } from "puppeteer-core";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
 import type { RivuletOptions, RivuletStats } from "#sdk/entries/index.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
-import { type Chromium, launchChromium } from "#test/support/chromium.ts";
+import { type Chromium, launchChromium, WITHOUT_GPU } from "#test/support/chromium.ts";
 import { fullTest } from "#test/support/full.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
@@ -73,7 +73,7 @@ before(async () => {
       ["/media/manifest.json", modifiedNow(file(text))],
     ]),
   });
-  chromium = await launchChromium();
+  chromium = await launchChromium({ args: WITHOUT_GPU });
 });
 
 after(async () => {

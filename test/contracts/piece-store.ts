@@ -186,7 +186,7 @@ export function hashOf(n: number): string {
 
 /** Different bytes for each n. */
 export function piece(n: number, length: number): Uint8Array {
-  return Uint8Array.from({ length }, (_, i) => (n * 31 + i * 7) & 0xff);
+  return new Uint8Array(length).map((_, i) => n * 31 + i * 7);
 }
 
 /** Checks a set of hashes by the numbers of its pieces. */

@@ -63,8 +63,9 @@ export function describeShareSource(
       await checkHashes(source, short, 1);
     });
 
-    it("hashes pieces of hundreds of files", async (open) => {
+    it("reads and hashes pieces of hundreds of files", async (open) => {
       const { source } = await open(TINY);
+      await checkReads(source, TINY, 16 * 1024);
       await checkHashes(source, TINY, 16 * 1024);
       await checkHashes(source, TINY, 1000);
     });
@@ -85,11 +86,6 @@ export function describeShareSource(
     it("reads each piece", async (open) => {
       const { source } = await open(CROSSING);
       for (const pieceBytes of [1000, 2500, 20_000]) await checkReads(source, CROSSING, pieceBytes);
-    });
-
-    it("reads pieces of hundreds of files", async (open) => {
-      const { source } = await open(TINY);
-      await checkReads(source, TINY, 16 * 1024);
     });
 
     it("reads many pieces concurrently", async (open) => {

@@ -11,12 +11,33 @@ const { members } = fixture<{ members: Record<string, Record<string, string>> }>
 const database = fixture<{ origin: string }>("indexeddb");
 const film = new TextDecoder().decode(plain.files["film.bin"]);
 
-test("a file that a released page stored in IndexedDB is not fetched again", async (t) => {
-  const { page, origin } = await returningVisitor(t);
-  await page.goto(`${origin.url}/page.html`);
-  await page.evaluate("Rivulet.current.ready");
-  assert.ok((await page.evaluate("Rivulet.current.fetch('/film.bin').then((got) => got.text())")) === film);
-  assert.equal(origin.log.bytes("/film.bin"), 0);
+test("a visitor of a released page returns", async (t) => {
+  const { page, origin, signalUrl } = await returningVisitor(t);
+
+  await t.test("a file that a released page stored in IndexedDB is not fetched again", async () => {
+    await page.goto(`${origin.url}/page.html`);
+    await page.evaluate("Rivulet.current.ready");
+    assert.ok((await page.evaluate("Rivulet.current.fetch('/film.bin').then((got) => got.text())")) === film);
+    assert.equal(origin.log.bytes("/film.bin"), 0);
+  });
+
+  await t.test("window.Rivulet, its instance and its statistics have the released members", async () => {
+    for (const [owner, types] of Object.entries(members)) {
+      for (const [name, type] of Object.entries(types)) {
+        await waitFor(() => page.evaluate(`"${name}" in ${owner} && typeof ${owner}.${name}`), {
+          until: (found) => found === type,
+          otherwise: `${owner}.${name} is no ${type}`,
+        });
+      }
+    }
+  });
+
+  await t.test("a picture that is marked with the released attribute is shown, and says so", async () => {
+    const html = `${blankPage(signalUrl, 'data-patience-ms="60000"')}<img data-rivulet="/pictures/café 1.svg">`;
+    origin.files.set("/picture.html", Buffer.from(html));
+    await page.goto(`${origin.url}/picture.html`);
+    await waitFor(() => page.evaluate("document.querySelector('[data-rivulet-state=done]')?.naturalWidth"));
+  });
 });
 
 test("the Service Worker serves that file after a probe", async (t) => {
@@ -34,28 +55,6 @@ test("the Service Worker serves that file after a probe", async (t) => {
     origin.log.requests("/film.bin").map(({ range }) => range),
     ["bytes=0-0"],
   );
-});
-
-test("window.Rivulet, its instance and its statistics have the released members", async (t) => {
-  const { page, origin } = await returningVisitor(t);
-  await page.goto(`${origin.url}/page.html`);
-  await page.evaluate("Rivulet.current.fetch('/film.bin').then((got) => got.blob())");
-  for (const [owner, types] of Object.entries(members)) {
-    for (const [name, type] of Object.entries(types)) {
-      await waitFor(() => page.evaluate(`"${name}" in ${owner} && typeof ${owner}.${name}`), {
-        until: (found) => found === type,
-        otherwise: `${owner}.${name} is no ${type}`,
-      });
-    }
-  }
-});
-
-test("a picture that is marked with the released attribute is shown, and says so", async (t) => {
-  const { page, origin, signalUrl } = await returningVisitor(t);
-  const html = `${blankPage(signalUrl, 'data-patience-ms="60000"')}<img data-rivulet="/pictures/café 1.svg">`;
-  origin.files.set("/picture.html", Buffer.from(html));
-  await page.goto(`${origin.url}/picture.html`);
-  await waitFor(() => page.evaluate("document.querySelector('[data-rivulet-state=done]')?.naturalWidth"));
 });
 
 /** A site with the released manifest and the current scripts, and a blank page with the released database. */

@@ -1,8 +1,9 @@
 import type { Dialog } from "puppeteer-core";
 import { VIEWER_ARGS } from "#demo/server/run-viewers.ts";
 import { bundleForBrowser } from "../../../scripts/build/browser.ts";
-import { launchChromium, WITHOUT_GPU } from "../../support/chromium.ts";
+import { launchChromium } from "../../support/chromium.ts";
 import type { FakeShare } from "../../support/share/fake-sharing.ts";
+import { CHEAP_DRAWING } from "./cheap-drawing.ts";
 import { DemoPage } from "./demo-stage.ts";
 import { press } from "./share-visitors.ts";
 import { startSmallSite } from "./small-site.ts";
@@ -37,7 +38,7 @@ export async function openFakeDemo(): Promise<FakeDemo> {
     }));`;
   const code = await bundleForBrowser({ contents, format: "iife" });
   site.origin.files.set("/sdk/rivulet-share.js", new TextEncoder().encode(code));
-  const chromium = await launchChromium({ args: [...VIEWER_ARGS, ...WITHOUT_GPU] });
+  const chromium = await launchChromium({ args: [...VIEWER_ARGS, ...CHEAP_DRAWING] });
   const page = await chromium.browser.newPage();
   let errors: string[] = [];
   page.on("pageerror", (error) => errors.push(String(error)));

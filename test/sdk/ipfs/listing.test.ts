@@ -85,7 +85,16 @@ for (const [name, options, pieceBytes] of [
   });
 
 test("nested folders give a manifest whose bytes never change, since their hash names the swarm", async () => {
-  const files = { "a/b/ü #?.mp4": FILM, "%2e%2e": bytesOf(5), "c:d.png": bytesOf(70_000), empty: bytesOf(0) };
+  const recorded = (length: number, seed = 1) => {
+    const random = seededRandom(seed);
+    return new Uint8Array(length).map(() => random.below(256));
+  };
+  const files = {
+    "a/b/ü #?.mp4": recorded(2 * MIB + 77, 3),
+    "%2e%2e": recorded(5),
+    "c:d.png": recorded(70_000),
+    empty: recorded(0),
+  };
   const manifest = await list(await importToIpfs(files, {}));
   assert.deepEqual(
     manifest.resources.map(({ path, sizeBytes, mediaType }) => [path, sizeBytes, mediaType]),

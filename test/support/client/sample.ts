@@ -20,11 +20,16 @@ export const dialId = (digit: string) => parseDialId(digit.repeat(16));
 
 /** Bytes without a pattern; the same seed always gives the same. */
 export function bytesOf(length: number, seed = 1): Uint8Array {
-  const random = seededRandom(seed);
-  // Many times faster than `Uint8Array.from`, and tests ask for up to 40 MiB.
-  const bytes = new Uint8Array(length);
-  for (let at = 0; at < length; at++) bytes[at] = random.below(256);
-  return bytes;
+  // xorshift32, a word at a time: tests ask for hundreds of MiB.
+  let state = seededRandom(seed).below(2 ** 32) | 1;
+  const words = new Int32Array(Math.ceil(length / 4));
+  for (let at = 0; at < words.length; at++) {
+    state ^= state << 13;
+    state ^= state >>> 17;
+    state ^= state << 5;
+    words[at] = state;
+  }
+  return new Uint8Array(words.buffer.slice(0, length));
 }
 
 export async function resourceOf(

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { beforeEach, type TestContext, test } from "node:test";
 import { MemorySink } from "../../../support/share/memory-disk.ts";
+import { useQuickPasswords } from "../../../support/share/quick-passwords.ts";
 import { inLab, type ShareLab, someBytes } from "../../../support/share/share-lab.ts";
 import { waitFor } from "../../../support/wait-for.ts";
+
+beforeEach((t) => useQuickPasswords(t as TestContext));
 
 /** The first bytes of messages. */
 const ASK = 0x83;

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { beforeEach, type TestContext, test } from "node:test";
 import type { RivuletError } from "#sdk/base/errors.ts";
 import { isShareMessage } from "#sdk/share/format/messages.ts";
 import { Interceptor } from "../../../support/share/interceptor.ts";
+import { useQuickPasswords } from "../../../support/share/quick-passwords.ts";
 import { inLab, problemsOf, someBytes } from "../../../support/share/share-lab.ts";
 import { waitFor } from "../../../support/wait-for.ts";
+
+beforeEach((t) => useQuickPasswords(t as TestContext));
 
 const FILES = { "secret.bin": someBytes(150_000) };
 
