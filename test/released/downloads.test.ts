@@ -5,6 +5,7 @@ import { type TestContext, test } from "node:test";
 import { SignJWT } from "jose";
 import { filesIn, plant, startCli } from "#test/support/cli/run-cli.ts";
 import { sha256 } from "#test/support/client/sample.ts";
+import { fullTest } from "#test/support/full.ts";
 import { openShareStage, type SharePageGlobals } from "#test/support/pages/share-stage.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -29,7 +30,7 @@ const video = files["video.bin"] as Uint8Array;
 /** A receiver waits for ever for a sender that it cannot find. */
 const UNLESS_STUCK = { timeout: 300_000 };
 
-test("`rivulet get` finishes a released download, and only the rest is sent", UNLESS_STUCK, async (t) => {
+fullTest("`rivulet get` finishes a released download, and only the rest is sent", UNLESS_STUCK, async (t) => {
   const { url } = await runningServer(t);
   const seeder = await startSeeder(t, url);
   const out = plant(t, folder.files);

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { indexEntries, reloadWithStore } from "#test/e2e/players/support/browser-storage.ts";
 import { openMappedStage } from "#test/e2e/players/support/mapped-stage.ts";
+import { isFull } from "#test/support/full.ts";
 import { stats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { restoreDatabase } from "./database.ts";
@@ -57,11 +58,15 @@ async function returningViewer(t: TestContext, name: string) {
   return stage;
 }
 
-test("segments that 0.4.0 stored are played and seeded, and their signatures are deleted", async (t) => {
+/** Without `--full`, seeding from a released store is left to the last test. */
+const USED = isFull ? "played and seeded" : "played";
+
+test(`segments that 0.4.0 stored are ${USED}, and their signatures are deleted`, async (t) => {
   const { viewer, visit, play, join, downloads } = await returningViewer(t, "stored-segments");
   await waitFor(async () => !JSON.stringify(await indexEntries(viewer)).includes("token"));
   await play(viewer, [1, 2, 3]);
   assert.deepEqual([downloads(), (await stats(viewer)).storeBytes], [[0], 210_000]);
+  if (!isFull) return;
 
   const newcomer = await visit();
   await join(newcomer);
@@ -69,13 +74,14 @@ test("segments that 0.4.0 stored are played and seeded, and their signatures are
   assert.deepEqual([downloads(), (await indexEntries(viewer)).length], [[0], 4]);
 });
 
-test("segments that 0.5.0 stored, with and without an engine, are played and seeded", async (t) => {
+test(`segments that 0.5.0 stored, with and without an engine, are ${USED}`, async (t) => {
   const { viewer, visit, play, playFromPeers, join, downloads } = await returningViewer(
     t,
     "spilled-segments",
   );
   await play(viewer, [1, 2, 3]);
   assert.deepEqual([downloads(), (await stats(viewer)).storeBytes], [[0], 210_000]);
+  if (!isFull) return;
 
   const newcomer = await visit();
   await join(newcomer);

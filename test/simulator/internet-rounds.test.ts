@@ -15,11 +15,11 @@ const SEEDS = [1, 2, 3];
 
 for (const queueMs of casesOf([30, 100, 300]))
   test(`one peer fills a clean link of 20 Mbit/s at any distance, and never overflows its queue of ${queueMs} ms`, () => {
-    for (const [peerRoundTripMs, min] of [
+    for (const [peerRoundTripMs, min] of casesOf([
+      [200, 13],
       [30, 17],
       [100, 16],
-      [200, 13],
-    ] as const) {
+    ] as const)) {
       const { mbit, dropped } = channelRound({ peerRoundTripMs, queueMs });
       assert.ok(mbit >= min && dropped === 0, `${peerRoundTripMs} ms: ${mbit} Mbit/s, ${dropped} dropped`);
     }
@@ -105,13 +105,16 @@ function chain({ sizes, patienceMs, estimate, ...changes }: Chain, holderMbit?: 
   return { ms: host.now - startedAt, firstByteMs, requests: world.origin.requests - before };
 }
 
-for (const [what, files, holderMbit] of [
-  ["small files one after the other", { sizes: Array(20).fill(100_000) }, 10],
-  ["a far origin and a slow peer", { sizes: [10_000_000], originRoundTripMs: 150 }, 1],
-  ["an origin 120 ms away and a slow peer", { sizes: [10_000_000], originRoundTripMs: 120 }, 1],
-  ["an origin 180 ms away and a slow peer", { sizes: [10_000_000], originRoundTripMs: 180 }, 1.1],
-  ["a peer that only trickles", { sizes: [10_000_000] }, 0.1],
-] as const)
+for (const [what, files, holderMbit] of casesOf(
+  [
+    ["small files one after the other", { sizes: Array(20).fill(100_000) }, 10],
+    ["a far origin and a slow peer", { sizes: [10_000_000], originRoundTripMs: 150 }, 1],
+    ["a peer that only trickles", { sizes: [10_000_000] }, 0.1],
+    ["an origin 120 ms away and a slow peer", { sizes: [10_000_000], originRoundTripMs: 120 }, 1],
+    ["an origin 180 ms away and a slow peer", { sizes: [10_000_000], originRoundTripMs: 180 }, 1.1],
+  ] as const,
+  3,
+))
   test(`the time limit holds for ${what}`, () => {
     const [alone, shared] = [chain(files), chain(files, holderMbit)];
     assert.ok(shared.ms <= 1.1 * alone.ms + 300, `${shared.ms} ms, alone ${alone.ms}`);

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
 import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
+import { casesOf } from "#test/support/full.ts";
 import { type Conditions, home, internet, type ProfileName } from "./internet.ts";
 import { Flow, Link } from "./link.ts";
 import { link, MBIT, seeder, visitor } from "./scenarios.ts";
@@ -73,14 +74,17 @@ function pair(given: Partial<Conditions> & BareSender & { seed?: number }): {
   return { mbit: mbit(received.bytes, MEASURED_MS), dropped: from.uplink.dropped };
 }
 
-for (const [peerRoundTripMs, percent, measured] of [
-  [30, 0.5, 4.8],
-  [100, 0.5, 1.7],
-  [200, 0.5, 0.9],
-  [30, 2, 1.9],
-  [100, 2, 0.6],
-  [200, 2, 0.4],
-] as const) {
+for (const [peerRoundTripMs, percent, measured] of casesOf(
+  [
+    [30, 0.5, 4.8],
+    [200, 2, 0.4],
+    [100, 0.5, 1.7],
+    [200, 0.5, 0.9],
+    [30, 2, 1.9],
+    [100, 2, 0.6],
+  ] as const,
+  2,
+)) {
   test(`at ${peerRoundTripMs} ms and ${percent} % loss a channel reaches about ${measured} Mbit/s, with any frame size`, () => {
     for (const frameBytes of [16 * KIB, 64 * KIB]) {
       const goodput = (seed: number): number =>

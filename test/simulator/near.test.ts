@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
-import { fullTest } from "#test/support/full.ts";
+import { casesOf, fullTest } from "#test/support/full.ts";
 import { seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
@@ -22,7 +22,7 @@ function idler(world: World, network: string): SimHost {
   return host;
 }
 
-for (const far of [15, 100]) {
+for (const far of casesOf([100, 15])) {
   test(`each of eight visitors dials the one holder in its network, beside ${far} far ones`, () => {
     const world = rankingWorld(1);
     for (let i = 0; i < far; i++) seeder(world, FILE, { network: "abroad" });

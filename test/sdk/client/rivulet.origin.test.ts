@@ -7,7 +7,7 @@ import type { CallerInit } from "#sdk/client/http.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { openVirtualSite } from "#test/support/client/virtual-site.ts";
-import { fullTest, isFull } from "#test/support/full.ts";
+import { casesOf, fullTest, isFull } from "#test/support/full.ts";
 import { bytesOf, PIECE_BYTES, settled } from "../../support/client/sample.ts";
 import { bytesIn, peersHave, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -150,11 +150,14 @@ test("a body that began with stored bytes of another version fails, and is never
   await assert.rejects(bytesIn(await rivulet.fetch("/a.zip")), { code: "stale-manifest" });
 });
 
-for (const [trouble, status] of [
-  ["has another version", undefined],
-  ["responds with 403", 403],
-  ["responds with 503", 503],
-] as const)
+for (const [trouble, status] of casesOf(
+  [
+    ["has another version", undefined],
+    ["responds with 403", 403],
+    ["responds with 503", 503],
+  ] as const,
+  2,
+))
   test(`a slow peer completes the rest of a response if the origin ${trouble}, also for a later request`, async (t) => {
     const listed = bytesOf(MIB);
     const { origin, network, visit } = await openVirtualSite(t, { "a.zip": listed });

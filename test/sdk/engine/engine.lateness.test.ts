@@ -7,6 +7,7 @@ import type { Effect } from "#sdk/engine/io.ts";
 import type { RequestFrame } from "#sdk/protocol/frames/request.ts";
 import { simContent } from "#test/simulator/sim-content.ts";
 import { CHUNK, peerNo, Stage } from "#test/support/engine/stage.ts";
+import { casesOf } from "#test/support/full.ts";
 
 const SIZE_BYTES = 24 * MIB;
 const FILE = simContent(1, [SIZE_BYTES]);
@@ -93,10 +94,10 @@ function download({ peerCost, isRest, frozenMs = 0, originRate = () => DOWNLINK 
   return { slowdown: elapsedMs / PLAIN_MS, offload: peerBytes / SIZE_BYTES, requested };
 }
 
-for (const [what, isRest, limit] of [
-  ["the rest of a response", true, 1.08],
+for (const [what, isRest, limit] of casesOf([
   ["a download", false, 1.12],
-] as const) {
+  ["the rest of a response", true, 1.08],
+] as const)) {
   test(`${what} that falls behind on a busy device ends with one origin request, in time`, () => {
     const { slowdown, offload, requested } = download({ peerCost: 1.5, isRest });
     assert.ok(slowdown <= limit, `It took ${slowdown} times as long.`);

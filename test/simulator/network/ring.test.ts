@@ -52,7 +52,7 @@ function receivedBy(peer: SimPeer): NetworkFrame[] {
   return frames;
 }
 
-for (const count of casesOf([1, 2, 5, 13, 60], 4))
+for (const count of casesOf([1, 13, 2, 5, 60], 2))
   test(`${count} pages and their super peers become one ring, which then rests`, () => {
     const world = newWorld({ superPeers: count < 5 ? 2 : 3 });
     const pages = world.gather(count);

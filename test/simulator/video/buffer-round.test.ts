@@ -49,8 +49,9 @@ fullTest(
   () => keepsItsMean(randomBufferPlan(44, true)),
 );
 
-test("seed 48: a live buffer holds when one sample makes the origin look slow", () =>
-  keepsItsMean(randomBufferPlan(48, true)));
+fullTest("seed 48: a live buffer holds when one sample makes the origin look slow", () =>
+  keepsItsMean(randomBufferPlan(48, true)),
+);
 
 const PLAN = { seed: 1, mbit: 1.5, segmentMs: 2 * second, targetMs: 30 * second, downlink: 10 };
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TokenBucket } from "#sdk/base/rates.ts";
 import { UplinkEstimate } from "#sdk/engine/peers/uplink.ts";
+import { casesOf } from "#test/support/full.ts";
 
 const CHUNK = 16_384;
 const UNPACED = 3_000_000;
@@ -45,7 +46,7 @@ function drive(
   return { uplink, after, rate, allowance: (at: number) => after(at)[0]?.allowance ?? 0 };
 }
 
-for (const mbit of [1, 4, 10, 20])
+for (const mbit of casesOf([1, 10, 4, 20], 2))
   test(`a link of ${mbit} Mbit/s is used to over 80 %, with a median queue of at most 50 ms and a chunk`, () => {
     const capacity = mbit * 125_000;
     const { after, rate } = drive(() => capacity, 80_000);

@@ -3,6 +3,7 @@ import { type TestContext, test } from "node:test";
 import { sleep } from "#sdk/platform/timers.ts";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "#test/support/client/stream-site.ts";
 import { inVirtualTime } from "#test/support/client/virtual-site.ts";
+import { casesOf } from "#test/support/full.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
 import { isProbe } from "#test/support/test-origin-log.ts";
 
@@ -47,12 +48,15 @@ async function openCatalogue(t: TestContext, isMapped = true) {
 }
 
 // Where a peer has anything, the newcomer's own segment is compared with the service's hashes. A mapped folder needs no request for that.
-for (const [what, holds, expected] of [
-  ["all", () => true, { extra: 1, shared: 11 }],
-  ["the beginning", (n: number) => n < 4, { extra: 1, shared: 3 }],
-  ["a later part", (n: number) => n >= 5 && n < 9, { extra: 1, shared: 4 }],
-  ["only the first segment", (n: number) => n === 0, { extra: 0, shared: 0 }],
-] as const)
+for (const [what, holds, expected] of casesOf(
+  [
+    ["a later part", (n: number) => n >= 5 && n < 9, { extra: 1, shared: 4 }],
+    ["only the first segment", (n: number) => n === 0, { extra: 0, shared: 0 }],
+    ["all", () => true, { extra: 1, shared: 11 }],
+    ["the beginning", (n: number) => n < 4, { extra: 1, shared: 3 }],
+  ] as const,
+  2,
+))
   test(`beside a holder of ${what}, the service requests only what that sends`, async (t) => {
     const { publish, viewer, newcomer } = await openCatalogue(t);
     const segments = publish();

@@ -6,6 +6,7 @@ import { seededRandom } from "#sdk/base/random.ts";
 import { bytesIn } from "#test/support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "#test/support/client/stream-site.ts";
 import { inVirtualTime } from "#test/support/client/virtual-site.ts";
+import { casesOf } from "#test/support/full.ts";
 import { seedsOf } from "#test/support/seeds.ts";
 import { serve } from "#test/support/signaling/manifest-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -167,12 +168,15 @@ test("each group's first segment comes from the origin, as audio says nothing ab
   assert.equal(bob.rivulet.stats.peerBytes, 4 * SEGMENT_BYTES);
 });
 
-for (const [where, onServer, onPage] of [
-  ["a prefix on the server", "/film/", undefined],
-  ["a title on the server", FILM, undefined],
-  ["a prefix on the page", undefined, "film/"],
-  ["a title on the page", undefined, "film/index.m3u8"],
-])
+for (const [where, onServer, onPage] of casesOf(
+  [
+    ["a prefix on the server", "/film/", undefined],
+    ["a title on the page", undefined, "film/index.m3u8"],
+    ["a title on the server", FILM, undefined],
+    ["a prefix on the page", undefined, "film/"],
+  ],
+  2,
+))
   test(`with ${where} excluded, its viewers neither meet nor request hashes, and other titles are shared`, async (t) => {
     const { film, viewer, server, origin } = await openStream(t, (origin) => ({
       manifestExclude: onServer ? [origin + onServer] : [],
