@@ -75,7 +75,6 @@ export interface Environment {
 
 /** The exports of `rivulet-worker.js`, with which the engine runs in the page. */
 export interface WorkerScript {
-  readonly MESSAGES_VERSION: string;
   readonly prepareEngine: typeof prepareEngine;
 }
 

@@ -2,7 +2,6 @@
 
 import { RivuletError } from "../base/errors.ts";
 import { prepareEngine } from "../client/engine-worker/local-engine.ts";
-import { MESSAGES_VERSION } from "../client/engine-worker/messages.ts";
 import * as ipfs from "../ipfs/index.ts";
 import * as advice from "../page/advice/index.ts";
 import type { AppLoader } from "../page/app/app-visit.ts";
@@ -18,7 +17,7 @@ import * as core from "./core-script.ts";
 /** `spill` and `stored` are for pages without an engine. */
 const MODULES: Partial<Modules> = {
   core,
-  worker: { MESSAGES_VERSION, prepareEngine },
+  worker: { prepareEngine },
   advice,
   diagnosis,
   "waiting-reports": reports,

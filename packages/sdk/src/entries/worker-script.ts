@@ -4,6 +4,5 @@ import { hostEngineInWorker } from "../client/engine-worker/engine-host.ts";
 
 export { VERSION as version } from "../base/version.ts";
 export { prepareEngine } from "../client/engine-worker/local-engine.ts";
-export { MESSAGES_VERSION } from "../client/engine-worker/messages.ts";
 
 hostEngineInWorker();

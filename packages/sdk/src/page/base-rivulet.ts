@@ -257,8 +257,6 @@ export class BaseRivulet {
    * @throws RivuletError `bad-option`.
    */
   prefetch(urls: PrefetchUrls): void {
-    // A server that renders the page has nothing that URLs could be relative to.
-    if (this.#environment.isOriginOnly && !this.#environment.pageUrl) return;
     this.#named = withNamed(this.#named, urls, this.#environment.pageUrl);
     this.#joined?.sendHints();
   }

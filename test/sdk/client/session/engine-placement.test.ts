@@ -19,11 +19,10 @@ for (const engineWorker of [undefined, "/rivulet-worker.js"])
         setTimeout(resolve, startMs, { version: MESSAGES_VERSION, hasChannels: true }),
       );
       const worker = { addEventListener() {}, postMessage() {}, terminate() {} };
-      const workerScript = t.mock.fn(async () => ({ MESSAGES_VERSION, prepareEngine: async () => ({}) }));
+      const workerScript = t.mock.fn(async () => ({ prepareEngine: async () => ({}) }));
       const ready = placeEngine({
         options: { ...DEFAULTS, engineWorker },
         environment: { worker: () => ({ url: "/rivulet-worker.js", worker, hello }), workerScript },
-        bundle: {},
         transport() {},
         problem: assert.fail,
       } as never).ready();
@@ -57,7 +56,7 @@ test("an engine in the page defers up to 64 MiB of writes, and half of that on a
   const heldMib = (store: string) =>
     placeEngine({
       options: { ...DEFAULTS, store, engineWorker: false },
-      environment: { workerScript: async () => ({ MESSAGES_VERSION, prepareEngine }) },
+      environment: { workerScript: async () => ({ prepareEngine }) },
     } as never).ready();
   assert.deepEqual([await heldMib("indexeddb"), await heldMib("memory")], [64, 0]);
   useNavigator(t, { userAgent: TVS.lg });

@@ -1,12 +1,10 @@
 import { MIB } from "../../base/bytes.ts";
-import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { Hasher, Transport } from "../../engine/ports.ts";
 import { memoryLimit } from "../../platform/device.ts";
 import type { CreatePeer } from "../../platform/webrtc/peer-connection.ts";
 import type { CreateEngine } from "../../runtime/running-engine.ts";
 import { workerTimeoutMs } from "../deadlines.ts";
-import { MESSAGES_VERSION } from "../engine-worker/messages.ts";
 import { WorkerEngine } from "../engine-worker/worker-engine.ts";
 import type { SessionParts } from "./session-parts.ts";
 
@@ -47,10 +45,8 @@ export function placeEngine(parts: PlacementParts): EnginePlacement {
 
 function inPage({ options, environment, problem, transport, hasher }: PlacementParts): EnginePlacement {
   const maxHeldBytes = options.store === "indexeddb" ? memoryLimit(MAX_HELD_BYTES) : 0;
-  const preparing = environment.workerScript().then((script) => {
-    if (script.MESSAGES_VERSION !== MESSAGES_VERSION)
-      throw new RivuletError("worker-unavailable", "rivulet-worker.js is from another release: update it.");
-    return script.prepareEngine({
+  const preparing = environment.workerScript().then((script) =>
+    script.prepareEngine({
       platform: environment,
       transport,
       hasher,
@@ -59,8 +55,8 @@ function inPage({ options, environment, problem, transport, hasher }: PlacementP
       open: environment.store,
       problem,
       onCrash: environment.catchesCrashes ? problem : undefined,
-    });
-  });
+    }),
+  );
   // `ready` reports a failure.
   const settled = preparing.catch(() => undefined);
   return {

@@ -15,6 +15,8 @@ import { Visit } from "../visit/visit.ts";
 export interface AppLoader extends Loader {
   /** The engine needs no download, so it starts at once. */
   readonly hasEngine?: boolean;
+  /** The URL of `rivulet-worker.js`. Undefined where no Web Worker may be started from it. */
+  readonly workerUrl: string | undefined;
   loadApp(): Promise<typeof import("./own-engine.ts")>;
 }
 

@@ -6,12 +6,13 @@ import type { RivuletEvents } from "../../client/events.ts";
 import { throwIfAborted } from "../../platform/abort.ts";
 import type { AwakePage } from "../awake-page.ts";
 import { EngineStarter } from "../visit/engine-loader.ts";
-import type { QualityScript } from "../visit/loader.ts";
+import type { Loader, QualityScript } from "../visit/loader.ts";
 import { seedHeld } from "../visit/seed-held.ts";
 import type { VisitState } from "../visit/visit-state.ts";
 
 /** See `AppVisit`. */
 interface OwnVisit extends VisitState {
+  readonly scripts: Loader & { readonly workerUrl: string | undefined };
   readonly environment: Environment | undefined;
   readonly pageUrl: string;
   engine: Client | undefined;
@@ -25,7 +26,10 @@ export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScri
   page.signal.addEventListener("abort", () => {
     page.left = Promise.resolve(visit.engine?.destroy()).then(starter.quality?.close);
   });
-  const createEngine = await starter.load(scripts.load("core"), {}, visit.environment);
+  const createEngine = await starter.load(scripts.load("core"), {
+    workerUrl: scripts.workerUrl,
+    given: visit.environment,
+  });
   throwIfAborted(page.signal);
   const engine = createEngine();
   visit.engine = engine;

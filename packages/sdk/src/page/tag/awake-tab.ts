@@ -45,7 +45,11 @@ export class AwakeTab {
       loadEngine: async () => {
         if (manifest && !isIpfs(manifest))
           scripts.add({ rel: "preload", as: "fetch", crossOrigin: "anonymous", href: manifest });
-        const createEngine = await starter.load(loadCore(), { prefetchSite });
+        const { href, integrity } = scripts.linkTo("worker");
+        // Browsers start no cross-origin Web Worker, and apply SRI to none. A CSP with nonces would report it as a violation.
+        const workerUrl =
+          href.startsWith(`${origin}/`) && !integrity && !scripts.tag?.nonce ? href : undefined;
+        const createEngine = await starter.load(loadCore(), { workerUrl, added: { prefetchSite } });
         return (parts) => new LeaderTab({ ...parts, engine: createEngine() });
       },
       onLead: (tab, originRequests) => this.#lead(tab, originRequests),

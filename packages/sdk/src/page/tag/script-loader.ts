@@ -36,12 +36,6 @@ export class ScriptLoader implements Loader {
     );
   }
 
-  /** Browsers start no cross-origin Web Worker, and apply SRI to none. A CSP with nonces would report it as a violation. */
-  get workerUrl(): string | undefined {
-    const { href, integrity } = this.#linkTo("worker");
-    return href.startsWith(`${origin}/`) && !integrity && !this.tag?.nonce ? href : undefined;
-  }
-
   /** Has the browser fetch something. The element does not stay in the page. */
   add(attributes: Partial<HTMLLinkElement | HTMLScriptElement>, name = "link"): void {
     const element = Object.assign(document.createElement(name), { nonce: this.tag?.nonce ?? "" }, attributes);
@@ -50,7 +44,7 @@ export class ScriptLoader implements Loader {
   }
 
   preload(name: keyof Scripts): void {
-    if (!this.#refusal) this.add(this.#linkTo(name));
+    if (!this.#refusal) this.add(this.linkTo(name));
   }
 
   /** @throws RivuletError `unsupported-browser`, also for a script of another release. */
@@ -69,7 +63,7 @@ export class ScriptLoader implements Loader {
    * @throws RivuletError `unsupported-browser`. Browsers log the cause themselves, and do not tell the page.
    */
   async import(name: keyof Scripts): Promise<unknown> {
-    const link = this.#linkTo(name);
+    const link = this.linkTo(name);
     const { href, integrity } = link;
     try {
       // `import()` takes no hash. An element does, and `import()` of the same URL then gets the module that it checked.
@@ -90,7 +84,7 @@ export class ScriptLoader implements Loader {
   }
 
   /** The attributes of the link that preloads a script. */
-  #linkTo(name: keyof Scripts): { readonly rel: string; readonly href: string; readonly integrity: string } {
+  linkTo(name: keyof Scripts): { readonly rel: string; readonly href: string; readonly integrity: string } {
     const { query, hashes } = this.#built;
     const file = `rivulet-${name}.js${query}`;
     // Without `integrity` on the tag, a host may minify the scripts again.

@@ -14,6 +14,15 @@ import type { VisitState } from "./visit-state.ts";
 
 const UNUSED_MS = 5 * second;
 
+interface EngineSetup {
+  /** The URL of `rivulet-worker.js`. Undefined where no Web Worker may be started from it. */
+  readonly workerUrl: string | undefined;
+  /** Members for the engine's environment. */
+  readonly added?: Partial<Environment>;
+  /** An environment in place of the browser's. */
+  readonly given?: Environment | undefined;
+}
+
 /** Starts the engines of one page. The first continues what the page began while it waited. */
 export class EngineStarter {
   /** What the page measures. It outlives the page's engines. */
@@ -34,19 +43,11 @@ export class EngineStarter {
     for (const plugin of visit.plugins) plugin.close();
   }
 
-  /**
-   * Loads an engine, and in parallel all that it will need. Resolves with a function that creates it.
-   * @param added members for its environment.
-   * @param given an environment in place of the browser's.
-   */
-  async load(
-    loadingCore: Promise<Core>,
-    added: Partial<Environment>,
-    given?: Environment,
-  ): Promise<() => Client> {
+  /** Loads an engine, and in parallel all that it will need. Resolves with a function that creates it. */
+  async load(loadingCore: Promise<Core>, { workerUrl, added, given }: EngineSetup): Promise<() => Client> {
     const visit = this.#visit;
     const { options, waiting, scripts } = visit;
-    const url = options.engineWorker ?? scripts.workerUrl;
+    const url = options.engineWorker ?? workerUrl;
     const start = () => (typeof url === "string" && url && !given ? startWorker(url) : undefined);
     // Both are closed unless an engine uses them.
     let early = start();

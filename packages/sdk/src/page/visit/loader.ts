@@ -29,6 +29,4 @@ export interface Loader {
   /** @throws RivuletError `unsupported-browser`. */
   load<Name extends keyof Modules>(name: Name): Promise<Modules[Name]>;
   preload(name: keyof Modules): void;
-  /** The URL of `rivulet-worker.js`. Undefined where no Web Worker may be started from it. */
-  readonly workerUrl: string | undefined;
 }
