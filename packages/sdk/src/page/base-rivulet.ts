@@ -127,8 +127,10 @@ export class BaseRivulet {
     const { method = request?.method ?? "GET", signal = request?.signal, playback } = init ?? {};
     // The page's URL may change before the origin request is sent.
     const url = request?.url ?? this.#absolute(String(input));
-    const send = async () =>
-      ((url.startsWith("ipfs:") && (await environment.ipfs)) || environment.fetch)(request ?? url, init);
+    const send = async () => {
+      const ipfs = url.startsWith("ipfs:") && (await environment.ipfs);
+      return ipfs ? ipfs(request ?? url, init) : environment.fetch(request ?? url, init);
+    };
     if (playback && !playback.bytes) pageNotes().segment = { url, playback };
     if (playback && this.#destroyed.signal.aborted) warnOfDestroyed();
     this.#stoppedTitles.delete(playback?.playlist ?? "");
