@@ -40,7 +40,7 @@ export class OriginFetcher {
   readonly #downloads: OriginSlots;
   readonly #light: OriginSlots;
   /** By address: when its budget is whole again. Sizes are known only afterwards, so a budget can be overdrawn. */
-  readonly #repaidAtMs = new LRUCache<string, number>({ max: MAX_ADDRESSES });
+  readonly #repaidAtMs = new LRUCache<string, number>({ maxSize: MAX_ADDRESSES, sizeCalculation: () => 1 });
 
   constructor(parts: OriginFetcherParts) {
     const { manifestConcurrentFetches: concurrent, manifestMaxQueuedFetches: queued } = parts.options;
