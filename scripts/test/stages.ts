@@ -12,10 +12,10 @@ const JOBS = CORES + 2;
 /** For processes that live for seconds, while no core is free for V8's background threads. */
 const V8_FLAGS = [
   // TurboFan takes longer to compile most hot functions than they then run. Maglev still compiles them.
-  "--invocation-count-for-turbofan=100000",
+  "--invocation-count-for-turbofan=50000",
   "--invocation-count-for-osr=5000",
   // Fewer garbage collections, on one thread.
-  "--max-semi-space-size=16",
+  "--max-semi-space-size=32",
   "--initial-old-space-size=128",
   "--no-memory-reducer",
   "--no-flush-bytecode",
@@ -111,7 +111,7 @@ const PROCESSES = [
   /^test\/sdk\/video\//,
   /^test\/sdk\/(cli|share)\//,
   /^test\/signaling\//,
-  /^test\/sdk\/(client|ipfs|page|site)\//,
+  /^test\/sdk\/(bodies|client|ipfs|page|plugins|segments|site)\//,
   /^test\/(demo|released)\//,
   /^test\/(api|bundles|docs|scripts|structure)\//,
   /^test\//,
