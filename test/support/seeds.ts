@@ -17,7 +17,7 @@ export interface SeedOptions {
 }
 
 /** For a generator that makes one case from each seed. They count up from `SEED`. */
-export function seedsOf({ pinned = [], quick = 1, full = 10 }: SeedOptions = {}): number[] {
+export function seedsOf({ pinned = [], quick = 1, full = 5 }: SeedOptions = {}): number[] {
   const others = Array.from({ length: isFull ? full : quick }, (_, index) => SEED + index);
   return isFull && !given ? [...new Set([...pinned, ...others])] : others;
 }

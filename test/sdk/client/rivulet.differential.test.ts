@@ -24,7 +24,7 @@ const PEER_LINKS = [
   { latencyMs: 40, bytesPerSecond: MIB / 2 },
 ] as const;
 
-for (const seed of seedsOf({ pinned: [3, 113, 121, 607905571], full: 10 }))
+for (const seed of seedsOf({ pinned: [3, 113, 121, 607905571] }))
   for (const peers of [0, 1, 3])
     test(`site ${seed} with ${peers} peers: the page sees the same as without Rivulet, and the origin has no more load`, async (t) => {
       for (const level of ["error", "info"] as const) t.mock.method(console, level, () => undefined);

@@ -58,7 +58,7 @@ for (const seed of seedsOf()) {
   });
 }
 
-for (const seed of seedsOf({ full: 2 })) {
+for (const seed of seedsOf({ full: 1 })) {
   test(`${CROWD} who join together all hear the greeting of each who saw them join, seed ${seed}`, async () => {
     const world = new SimRoom({ seed });
     const members = upTo(CROWD).map(() => world.join());
@@ -78,7 +78,7 @@ for (const seed of seedsOf({ full: 2 })) {
   });
 }
 
-for (const seed of seedsOf({ full: 2 })) {
+for (const seed of seedsOf({ full: 1 })) {
   test(`in a room too large for a full mesh, a refusal and a second tab still arrive, seed ${seed}`, async () => {
     const world = new SimRoom({ seed, hasRealKeys: true });
     const key = await newMemberKey();

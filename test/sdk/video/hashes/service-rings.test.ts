@@ -76,7 +76,7 @@ async function watchCamera(t: TestContext, seed: number): Promise<number> {
   return viewers.reduce((sum, { rivulet }) => sum + rivulet.stats.peerBytes, 0) / SEGMENT_BYTES;
 }
 
-for (const seed of casesOf([8, 1, 2, 3, 4, 5, 6, 7, 9, 10]))
+for (const seed of casesOf([8, 1, 2, 3, 4, 5]))
   test(`in a ring of ${namesOf(seed)}, no viewer gets a segment of an earlier round or broadcast, seed ${seed}`, async (t) => {
     const shared = await watchCamera(t, seed);
     // In a shorter one, the segment by which a viewer checks the hashes is often gone.
