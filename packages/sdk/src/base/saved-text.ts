@@ -10,11 +10,16 @@ export function savedText(bytes: Uint8Array): string {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch (cause) {
-    const readable = new TextDecoder(encoding).decode(bytes);
+    const readable = lenientText(bytes);
     const line = readable.slice(0, readable.indexOf("\ufffd")).split("\n").length;
     const message = `line ${line} is not text in ${encoding.toUpperCase()}; save the file as UTF-8`;
     throw new RivuletError("file-unreadable", message, { cause });
   }
+}
+
+/** As `savedText`, but invalid bytes become U+FFFD. */
+export function lenientText(bytes: Uint8Array): string {
+  return new TextDecoder(savedEncoding(bytes)).decode(bytes);
 }
 
 /** Without a BOM it is UTF-16 if one of the first two bytes is 0, because such files start with an ASCII character. */

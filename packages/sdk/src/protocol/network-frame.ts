@@ -19,6 +19,7 @@ import {
   readOneOf,
   writeOneOf,
 } from "./frames/wire.ts";
+import { utf8Bytes } from "./signaling/fields.ts";
 
 /*
  * The frames of the overlay, a DHT (contributing/protocol/network.md). Node ids and keys have 16 bytes, as peer ids do.
@@ -259,12 +260,8 @@ function readText(body: FrameReader): string {
   const bytes = body.raw(atMost(MAX_TEXT_BYTES, body.uint(2)));
   const text = new TextDecoder().decode(bytes);
   // Invalid UTF-8 grows when it is re-encoded, and the next peer would blame us for its length.
-  atMost(bytes.byteLength, textBytes(text));
+  atMost(bytes.byteLength, utf8Bytes(text));
   return text;
-}
-
-export function textBytes(text: string): number {
-  return new TextEncoder().encode(text).byteLength;
 }
 
 function writeHit(body: FrameWriter, { name, url = "", manifest = "", sizeBytes }: SearchHit): void {

@@ -18,7 +18,8 @@ import { distinct, type FindFiles, MAX_WORDS, SEARCH_MS } from "../overlay/searc
 import { within } from "../platform/timers.ts";
 import type { Discovery, OpenTracker } from "../platform/tracker/discovery.ts";
 import { openDialler } from "../platform/webrtc-direct/dialler.ts";
-import { MAX_HITS, MAX_TEXT_BYTES, type SearchHit, textBytes } from "../protocol/network-frame.ts";
+import { MAX_HITS, MAX_TEXT_BYTES, type SearchHit } from "../protocol/network-frame.ts";
+import { utf8Bytes } from "../protocol/signaling/fields.ts";
 import type { RunningContent } from "../runtime/running-content.ts";
 import type { RunningEngine } from "../runtime/running-engine.ts";
 import { CombinedTracker } from "./combined-tracker.ts";
@@ -183,7 +184,7 @@ export async function search(
   options: SearchOptions | undefined,
 ): Promise<SearchHit[]> {
   const { limit = DEFAULT_LIMIT, ...unknown } = options ?? {};
-  if (typeof words !== "string" || textBytes(words) > MAX_TEXT_BYTES || wordsOf(words).length > MAX_WORDS)
+  if (typeof words !== "string" || utf8Bytes(words) > MAX_TEXT_BYTES || wordsOf(words).length > MAX_WORDS)
     throw new RivuletError(
       "bad-option",
       `\`search\` takes a short string of at most ${MAX_WORDS} words, such as "alps".`,

@@ -1,5 +1,5 @@
 import { attempt } from "../../base/attempt.ts";
-import { savedEncoding } from "../../base/saved-text.ts";
+import { lenientText } from "../../base/saved-text.ts";
 
 /** A line of an `.htaccess`, or a section with its contents. */
 export interface Directive {
@@ -15,7 +15,7 @@ const VERSION = "2.4.99";
 
 /** The directives that apply to a GET request on Apache 2.4, with every module loaded. */
 export function parseDirectives(bytes: Uint8Array): Directive[] {
-  const text = new TextDecoder(savedEncoding(bytes)).decode(bytes);
+  const text = lenientText(bytes);
   const top: Directive[] = [];
   const open = [top];
   for (const line of text.replace(/\\\r?\n/g, "").split(/[\r\n]+/)) {

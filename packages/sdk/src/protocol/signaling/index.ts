@@ -7,7 +7,7 @@ export type { ContentId, DialId, PeerId } from "../../base/ids.ts";
 export { parseContentId, parseDialId, parsePeerId } from "../../base/ids.ts";
 export { meantName, nearestName } from "../../base/names.ts";
 export { type Random, seededRandom } from "../../base/random.ts";
-export { savedEncoding, savedText } from "../../base/saved-text.ts";
+export { lenientText, savedText } from "../../base/saved-text.ts";
 export { minute, second } from "../../base/time.ts";
 export { type AnnounceMessage, decodePlaying, type Playing } from "./announce.ts";
 export { type ClientMessage, decodeClientMessage, encodeClientMessage } from "./client-message.ts";

@@ -1,5 +1,5 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { second } from "@rivulet/sdk/protocol";
+import { lenientText, second } from "@rivulet/sdk/protocol";
 import { type ByteCache, keyFor, shared } from "../common/cache.ts";
 import type { Caller } from "../common/caller.ts";
 import { type Failure, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "../common/failure.ts";
@@ -137,9 +137,8 @@ function keyOf({ url, range }: Section, { site }: Caller): string {
   return keyFor(url.href, range?.offset, range?.sizeBytes, site);
 }
 
-/** By its text alone, which may be in UTF-16. */
 function kindOf(bytes: Buffer): Stored["kind"] {
-  const text = bytes.toString("latin1").replaceAll("\0", "");
+  const text = lenientText(bytes);
   if (!text.includes("#EXTM3U")) return /type\s*=\s*["']dynamic/.test(text) ? "live" : "ended";
   if (text.includes("#EXT-X-STREAM-INF")) return "fixed";
   return !text.includes("#EXT-X-ENDLIST") ? "live" : /PLAYLIST-TYPE:\s*VOD/.test(text) ? "fixed" : "ended";

@@ -1,4 +1,4 @@
-import { savedEncoding } from "@rivulet/sdk/protocol";
+import { lenientText } from "@rivulet/sdk/protocol";
 import type { ManifestOptions } from "../../../config/options.ts";
 import type { Failure } from "../common/failure.ts";
 import type { Problems } from "../common/problems.ts";
@@ -55,7 +55,7 @@ export async function fetchPlaylist(
   const found = await fetch({ url, maxBytes: options.manifestMaxPlaylistBytes });
   if (found.type === "failed") return found;
   const { bytes, ...rest } = found;
-  return { ...rest, url, text: new TextDecoder(savedEncoding(bytes)).decode(bytes) };
+  return { ...rest, url, text: lenientText(bytes) };
 }
 
 /** Whether a URI surely stays on the origin of its base, which is much faster to tell than its URL. */
