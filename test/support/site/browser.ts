@@ -107,8 +107,9 @@ export function openBrowser(t: TestContext): FakeBrowser {
     browser.plain.push(new URL(String(input), PAGE).pathname);
     return new Response("the origin's own");
   });
-  t.mock.method(globalThis, "setTimeout", (callback: () => void, ms: number) => {
-    if (ms < 10_000) return setTimeout(callback, ms);
+  t.mock.method(globalThis, "setTimeout", (callback: () => void, ms: number, ...args: []) => {
+    // Those with arguments are not ours: `fetch` sets them for the idle sockets of earlier tests.
+    if (ms < 10_000 || args.length > 0) return setTimeout(callback, ms, ...args);
     browser.lateTimers.push(callback);
     return undefined;
   });

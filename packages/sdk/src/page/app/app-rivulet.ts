@@ -12,7 +12,7 @@ export const instances = new Set<AppRivulet>();
 
 /** The class of both modules, which differ in their loader. Each instance has an engine of its own. */
 export class AppRivulet extends BaseRivulet {
-  readonly #visit: AppVisit;
+  readonly #visit!: AppVisit;
 
   /** @internal Its types would bring all of start-up into the published ones. */
   constructor(loader: AppLoader, options: GivenOptions, environment: Environment | undefined) {
