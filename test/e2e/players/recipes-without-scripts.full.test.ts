@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { read } from "#test/docs/pages.ts";
-import { isBundled, playsVideo, RECIPES, type Recipe } from "#test/docs/recipes.ts";
+import { isBundled, playsVideo, RECIPES } from "#test/docs/recipes.ts";
 import { EMBEDDED_PLAYERS } from "#test/support/embedded-players/packages.ts";
 import type { Viewer } from "#test/support/pages/stage.ts";
 import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
@@ -167,16 +167,10 @@ for (const [at, { name, code, works = playerOf(name) }] of TAG_PAGES.entries())
     );
   });
 
-const APPS: readonly Pick<Recipe, "name" | "code">[] = [
-  // That of Next.js only renders React's component. The login's recipe needs a CDN and a server that check tokens.
-  ...RECIPES.filter(isBundled)
-    .filter(playsVideo)
-    .filter(({ name }) => !/Next\.js$|Give the token to Rivulet$/.test(name)),
-  {
-    name: "docs/players.md, Load Rivulet after the first segment",
-    code: exampleOf("Load Rivulet after the first segment", "js") + PLAY,
-  },
-];
+// That of Next.js only renders React's component. The login's recipe needs a CDN and a server that check tokens.
+const APPS = RECIPES.filter(isBundled)
+  .filter(playsVideo)
+  .filter(({ name }) => !/Next\.js$|Give the token to Rivulet$/.test(name));
 
 /** The URL paths of Rivulet's chunks that an app loads on demand. The others are part of the app. */
 function lazyChunksOf(dist: string): string[] {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
+import { holdResponses } from "#test/support/hold-responses.ts";
 import { stats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { WORKER_APPS, type WorkerApp } from "#test/support/worker-apps/packages.ts";
@@ -55,7 +56,11 @@ for (const [name, hasCdn] of [
 test("a visitor with a peer is told of a Web Worker that does not wait, although its request to the CDN is not seen", async (t) => {
   const site = await openSite(t, WORKER_APPS["esbuild-wasm"], true);
   await site.run("/hasty.html");
-  const second = await site.run("/hasty.html");
+  // A starved page could start its Web Worker after the Service Worker, which is then in time.
+  site.origin.log.reset();
+  const release = holdResponses(site.pageHost, "/rivulet-sw.js");
+  const requested = waitFor(() => site.origin.log.requests("/esbuild.wasm").length > 0, { seconds: 60 });
+  const [second] = await Promise.all([site.run("/hasty.html"), requested.finally(release)]);
   assert.match(
     `${await waitFor(() => site.consoleOf(second).find((line) => line.startsWith("[rivulet]")))}`,
     /\(worker-too-early\).*probably loads esbuild\.wasm.*Rivulet\.controlled/,

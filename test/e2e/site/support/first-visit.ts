@@ -108,7 +108,7 @@ export async function openPreparedSite(
     return page;
   };
   return {
-    ...{ folder, visit },
+    ...{ folder, visit, pageHost },
     /** The host of the large files. */
     origin,
     /** Its HTTP cache is on disk. That of the other contexts refuses large files. */
