@@ -105,7 +105,7 @@ test("folders on one floor that import each other are found", () => {
     ["video", "site"],
   ]) {
     const broken = check({ [`sdk/${from}/a.ts`]: `import "../${to}/b.ts";\n`, [`sdk/${to}/b.ts`]: "\n" });
-    assertOne(broken, new RegExp(`imports its neighbour ${to}`));
+    assertOne(broken, new RegExp(`imports its neighbour ${to?.split("/")[0]}`));
   }
 });
 

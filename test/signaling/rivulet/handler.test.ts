@@ -31,6 +31,18 @@ test("nobody can claim an id without its secret, and a valid hello is accepted a
   assert.deepEqual(summarize(stage.hello(connection, eve)), ["1 welcome"]);
 });
 
+test("a hello without a peer id has the id of its secret", () => {
+  const stage = new Stage();
+  const first = stage.member(ann);
+  const outgoing = stage.send(stage.connect(), {
+    type: "hello",
+    version: SIGNAL_VERSION,
+    secret: ann.secret,
+  });
+  assert.ok(summarize(outgoing).includes(`${first} error: replaced`));
+  assert.equal(summarize(outgoing).at(-1), "2 welcome");
+});
+
 test("a false claim on a connected peer's id leaves that peer connected", () => {
   const stage = new Stage();
   const owner = stage.member(ann);

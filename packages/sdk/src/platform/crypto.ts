@@ -55,7 +55,7 @@ export interface Identity {
   readonly secret: string;
 }
 
-const SECRET_BYTES = 32;
+export const SECRET_BYTES = 32;
 
 /** Makes a peer's identity for one visit. It is never stored, so nobody can be recognised on their next visit. */
 export async function createIdentity(

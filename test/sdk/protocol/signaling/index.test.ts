@@ -135,9 +135,10 @@ for (const [message, text] of SERVER_VECTORS) {
 test("every field of every peer's message is checked, and required unless it is optional", () => {
   for (const [message, text] of CLIENT_VECTORS) {
     for (const field of Object.keys(message)) {
+      const isOptional = OPTIONAL.has(field) || (message.type === "hello" && field === "peer");
       for (const wrong of [undefined, null, [], "x", -1, 1.5, { a: 1 }]) {
         const code = field === "type" && wrong === "x" ? "message-unknown-type" : "message-malformed";
-        if (wrong === undefined && OPTIONAL.has(field)) continue;
+        if (wrong === undefined && isOptional) continue;
         if (field === "signal" && typeof wrong === "object" && wrong && !Array.isArray(wrong)) continue;
         if (field === "ticket" && wrong === "x") continue;
         assert.throws(

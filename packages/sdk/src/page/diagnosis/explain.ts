@@ -27,7 +27,7 @@ interface BlockedVisit extends Versioned {
   readonly waiting:
     | {
         readonly presence: {
-          readonly identity: Promise<Identity>;
+          readonly identity: Promise<Identity> | undefined;
           readonly welcome: WelcomeMessage | undefined;
         };
       }
@@ -97,9 +97,10 @@ async function reportToken(
   { options, waiting }: BlockedVisit,
 ): Promise<void> {
   const token = suggestRules(segment);
-  if (!waiting) return;
+  const identity = await waiting?.presence.identity;
+  if (!identity) return;
   const query: SegmentQuery = {
-    viewer: (await waiting.presence.identity).peer,
+    viewer: identity.peer,
     wanted: [],
     loaded: [],
     token,

@@ -1,5 +1,6 @@
 // A page that cannot use peers still reports its bytes and its playback, so that the offload is that of the whole audience.
 
+import { toHex } from "../../base/bytes.ts";
 import { Emitter } from "../../base/emitter.ts";
 import type { RivuletError } from "../../base/errors.ts";
 import { VERSION } from "../../base/version.ts";
@@ -8,7 +9,7 @@ import { checkOptions } from "../../client/option-checks.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import type { QualityReader } from "../../client/quality/page-quality.ts";
 import type { StartWaiting, WaitingPlugin, WaitingVisit } from "../../client/waiting-plugin.ts";
-import { shortSha256 } from "../../platform/short-sha256.ts";
+import { randomBytes, SECRET_BYTES } from "../../platform/crypto.ts";
 import { within } from "../../platform/timers.ts";
 import { webRtcSupported } from "../../platform/webrtc/support.ts";
 import { firstFrames } from "../first-frames.ts";
@@ -50,8 +51,7 @@ export async function reportOriginOnly(visit: FailedVisit, failure: Failure): Pr
     {
       originOnly: {
         cause: error.code === "insecure-context" || webRtcSupported() ? "not-running" : "no-webrtc",
-        // The server checks the peer id against a hash, and plain HTTP has no Web Crypto.
-        hasher: async (bytes) => shortSha256(bytes),
+        secret: toHex(randomBytes(SECRET_BYTES)),
       },
     },
   );

@@ -10,7 +10,6 @@ import { pageStorage } from "../../client/page-storage.ts";
 import { isVideoSegment } from "../../client/playback.ts";
 import { CohortAssignment } from "../../client/policy/cohort.ts";
 import { uploadLimits } from "../../client/policy/upload-limits.ts";
-import type { Hasher } from "../../engine/ports.ts";
 import { isOffer, REFUSE } from "../../engine/signals.ts";
 import { browserConditions, type Conditions } from "../../platform/conditions.ts";
 import { createIdentity, type Identity, randomBytes, sha256 } from "../../platform/crypto.ts";
@@ -55,7 +54,8 @@ export interface WaitingEvents {
 /** For a page that cannot use peers, and connects only to report. */
 export interface OriginOnly {
   readonly cause: CauseName;
-  readonly hasher: Hasher;
+  /** See `HelloMessage`. The page needs no peer id. */
+  readonly secret: string;
 }
 
 interface PresenceEvents {
@@ -82,10 +82,13 @@ export class Presence extends Emitter<PresenceEvents> {
   declare hasOwnTab: boolean;
   policy = OPEN_POLICY;
   readonly headroom = new Headroom();
-  declare readonly identity: Promise<Identity>;
+  /** Undefined for a page that cannot use peers. */
+  declare readonly identity: Promise<Identity> | undefined;
   /** Why the page cannot use peers. */
   declare readonly cause: CauseName | undefined;
   declare readonly cohort: CohortAssignment;
+  /** In place of an identity. */
+  readonly #secret: string;
   readonly #options: GivenOptions;
   readonly #events: WaitingEvents;
   readonly #device: Conditions;
@@ -104,7 +107,8 @@ export class Presence extends Emitter<PresenceEvents> {
 
   constructor(options: GivenOptions, events: WaitingEvents, originOnly?: OriginOnly) {
     super();
-    this.identity = createIdentity(originOnly?.hasher ?? sha256, randomBytes);
+    this.identity = originOnly ? undefined : createIdentity(sha256, randomBytes);
+    this.#secret = originOnly?.secret ?? "";
     this.cause = originOnly?.cause;
     this.#options = options;
     this.#events = events;
@@ -144,7 +148,13 @@ export class Presence extends Emitter<PresenceEvents> {
       const socket = new WebSocket(socketUrl(signal, text));
       this.#socket = socket;
       socket.onopen = async () =>
-        this.send({ type: "hello", version: SIGNAL_VERSION, ...(await this.identity), policy: true });
+        this.send({
+          type: "hello",
+          version: SIGNAL_VERSION,
+          secret: this.#secret,
+          ...(await this.identity),
+          policy: true,
+        });
       socket.onmessage = ({ data }) => this.#receive(data).catch(this.#events.wake);
       socket.onclose = () => this.#reconnect();
     } catch (cause) {

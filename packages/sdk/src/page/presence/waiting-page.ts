@@ -155,7 +155,7 @@ export class WaitingPage {
       };
     });
     if (!tabs) return;
-    presence.identity.then(({ peer }) => navigator.locks.request(peer, () => left)).catch(() => undefined);
+    presence.identity?.then(({ peer }) => navigator.locks.request(peer, () => left)).catch(() => undefined);
     void heldLocks().then((held) => held.includes(tabs) && wake());
   }
 }

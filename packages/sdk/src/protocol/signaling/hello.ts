@@ -4,10 +4,11 @@ import { type Fields, malformed } from "./fields.ts";
 /*
  * peer -> server, the first message on a connection
  *
- *   { "type": "hello", "version": 2, "peer": <32 hex digits>, "secret": <64 hex digits>, "policy"?: true | false,
+ *   { "type": "hello", "version": 2, "peer"?: <32 hex digits>, "secret": <64 hex digits>, "policy"?: true | false,
  *     "seeder"?: true }
  *
- * peer     the first 16 bytes of SHA-256(the secret's 32 bytes)
+ * peer     the first 16 bytes of SHA-256(the secret's 32 bytes). A page that only reports leaves it to the server:
+ *          plain HTTP has no Web Crypto.
  * secret   known only to this peer, and sent only to the server. It proves that the id is the sender's own, so a peer
  *          that reconnects replaces its dead connection immediately, and nobody can take another peer's id.
  */
@@ -15,7 +16,7 @@ export interface HelloMessage {
   readonly type: "hello";
   /** A server that does not support this version responds with the error `version`. */
   readonly version: number;
-  readonly peer: PeerId;
+  readonly peer?: PeerId;
   readonly secret: string;
   /**
    * True: a page that delivers a site's content, and follows its policy. Otherwise: a room, a share or a seeder, to which no
@@ -33,7 +34,7 @@ export function decodeHelloMessage(fields: Fields): HelloMessage {
   return {
     type: "hello",
     version: fields.integer("version", 0, MAX_VERSION),
-    peer: parsePeerId(fields.raw("peer")),
+    ...fields.maybe("peer", () => parsePeerId(fields.raw("peer"))),
     secret: parseSecret(fields.raw("secret")),
     ...fields.maybe("policy", () => fields.flag("policy")),
     ...fields.maybe("seeder", () => fields.flag("seeder")),
