@@ -78,7 +78,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
       const absolute = { ...given, manifest: new URL(given.manifest, environment.pageUrl).href };
       let hasConsent = !overrides.consent;
       let joining: Promise<JoinedPage>;
-      const tab = new BaseRivulet(given, {
+      const tab = new BaseRivulet({
         get pageUrl() {
           return environment.pageUrl;
         },
@@ -94,6 +94,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
         },
         waitFor: () => joining.then(Boolean),
         fetch: (input, init) => fetch(input, init),
+        fetchSegment: (url, init) => fetch(url, init),
         stats: NO_STATS,
         options: absolute,
         setUpload: (upload) => void Object.assign(absolute, { upload }),

@@ -3,7 +3,7 @@ import { makeProxySafe } from "../base/proxy-safe.ts";
 import { isInstance } from "../base/realms.ts";
 import { VERSION } from "../base/version.ts";
 import { pageEmitter, type RivuletEvents } from "../client/events.ts";
-import { fetchAndCopy, type SegmentHolder } from "../client/media/segment-copy.ts";
+import type { SegmentHolder } from "../client/media/segment-copy.ts";
 import type { GivenOptions, SearchOptions } from "../client/options.ts";
 import { pageNotes } from "../client/page-notes.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
@@ -22,11 +22,9 @@ import type { SearchHit } from "../protocol/network-frame.ts";
 import type { AwakePage, PageEngine, PageParts } from "./awake-page.ts";
 
 /** What a `BaseRivulet` needs of its page. It stands in for the engine until one runs. */
-export interface TabEnvironment
-  extends Pick<BaseRivulet, "stats" | "measure" | "stopSeeding">,
-    SegmentHolder {
+export interface PageVisit extends Pick<BaseRivulet, "stats" | "measure" | "stopSeeding">, SegmentHolder {
   /** Those that the next engine gets. */
-  readonly options: Pick<GivenOptions, "upload">;
+  readonly options: Pick<GivenOptions, "upload" | "authHeaders">;
   /** What relative URLs are relative to now. */
   readonly pageUrl: string;
   readonly hasConsent: boolean;
@@ -38,6 +36,8 @@ export interface TabEnvironment
   wake(): void;
   /** Settles when a request has waited long enough for `join`. False: it must not wait for the engine either. */
   waitFor(url: string, segment: RivuletRequestInit): Promise<boolean>;
+  /** Requests a segment from the origin, and holds a copy. */
+  fetchSegment(url: string, init: RivuletRequestInit): Promise<Response>;
   /** The response for a segment that an earlier page has stored, while no engine runs. */
   readonly stored?: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
   /** Replaces the option `upload`. */
@@ -63,8 +63,7 @@ export interface TabEnvironment
 export class BaseRivulet {
   /** The SDK's version, such as `1.2.3`. */
   static readonly version: string = VERSION;
-  readonly #options: GivenOptions;
-  readonly #environment: TabEnvironment;
+  readonly #visit: PageVisit;
   readonly #emitter = pageEmitter();
   /** Events that the page has listened to. */
   readonly #eventNames = new Set<keyof RivuletEvents>();
@@ -78,17 +77,16 @@ export class BaseRivulet {
   #error: RivuletError | undefined;
 
   /** @internal */
-  constructor(options: GivenOptions, environment: TabEnvironment) {
+  constructor(visit: PageVisit) {
     makeProxySafe(this);
-    this.#options = options;
-    this.#environment = environment;
+    this.#visit = visit;
     const { signal } = this.#destroyed;
     const onFail = (error: RivuletError) => {
       if (signal.aborted) return;
       this.#error = error;
-      environment.fail(error);
+      visit.fail(error);
       // A server that renders the page has nothing to fix.
-      if (environment.pageUrl) warnInConsole(error);
+      if (visit.pageUrl) warnInConsole(error);
       this.#emitter.emit("problem", error);
     };
     this.#page = {
@@ -99,7 +97,7 @@ export class BaseRivulet {
       named: () => this.#named,
       onFail,
     };
-    const joining = environment.join(this.#page, this);
+    const joining = visit.join(this.#page, this);
     joining.then((joined) => {
       this.#joined = joined;
     }, onFail);
@@ -110,7 +108,7 @@ export class BaseRivulet {
 
   /** Resolves when the engine runs, after any consent. If it rejects, the origin serves everything, and a failed manifest is retried. */
   get ready(): Promise<void> {
-    this.#environment.wake();
+    this.#visit.wake();
     return this.#ready;
   }
 
@@ -121,29 +119,29 @@ export class BaseRivulet {
    * @throws what `fetch` throws: the signal's reason on abort, a TypeError when the origin fails too.
    */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
-    const environment = this.#environment;
+    const visit = this.#visit;
     const since = performance.now();
     const request = isInstance(input, Request) ? input : undefined;
     const { method = request?.method ?? "GET", signal = request?.signal, playback } = init ?? {};
     // The page's URL may change before the origin request is sent.
     const url = request?.url ?? this.#absolute(String(input));
     const send = async () => {
-      const ipfs = url.startsWith("ipfs:") && (await environment.ipfs);
-      return ipfs ? ipfs(request ?? url, init) : environment.fetch(request ?? url, init);
+      const ipfs = url.startsWith("ipfs:") && (await visit.ipfs);
+      return ipfs ? ipfs(request ?? url, init) : visit.fetch(request ?? url, init);
     };
     if (playback && !playback.bytes) pageNotes().segment = { url, playback };
     if (playback && this.#destroyed.signal.aborted) warnOfDestroyed();
     this.#stoppedTitles.delete(playback?.playlist ?? "");
-    if (!environment.hasConsent || this.#destroyed.signal.aborted) return send();
+    if (!visit.hasConsent || this.#destroyed.signal.aborted) return send();
     const isGet = /^get$/i.test(method);
     const isSegment = isGet && init && playback && !playback.bytes && !request && url.startsWith("http");
-    const sendAndCopy = () => (isSegment ? fetchAndCopy(url, init, environment) : send());
-    if (this.#error) return environment.isOriginOnly ? sendAndCopy() : send();
+    const sendAndCopy = () => (isSegment ? visit.fetchSegment(url, init) : send());
+    if (this.#error) return visit.isOriginOnly ? sendAndCopy() : send();
     throwIfAborted(signal);
     const isStarting = !this.#running;
     const mayWait =
-      isGet && (await abortable(environment.waitFor(url, isSegment ? init : {}), signal ?? undefined));
-    const stored = isSegment && !this.#running && (await environment.stored?.(url, init));
+      isGet && (await abortable(visit.waitFor(url, isSegment ? init : {}), signal ?? undefined));
+    const stored = isSegment && !this.#running && (await visit.stored?.(url, init));
     if (stored) return stored;
     if (this.#joined) {
       const left = isStarting && playback && afterSetup(playback, performance.now() - since);
@@ -171,8 +169,8 @@ export class BaseRivulet {
   async keep(url: string, bytes: Uint8Array, details: SegmentDetails = {}): Promise<void> {
     const href = this.#absolute(url);
     if (this.#running) await this.#running.keep(href, bytes, details);
-    else if (!this.#destroyed.signal.aborted && (!this.error || this.#environment.isOriginOnly))
-      this.#environment.hold(href, bytes, details);
+    else if (!this.#destroyed.signal.aborted && (!this.error || this.#visit.isOriginOnly))
+      this.#visit.hold(href, bytes, details);
   }
 
   /** A player has paused buffering: no more segments of its `playback.playlist` are prefetched until its next request. */
@@ -182,7 +180,7 @@ export class BaseRivulet {
 
   /** Counts the bytes of a segment that a player loaded itself, and that peers cannot serve. */
   bypassed(bytes: number): void {
-    (this.#running ?? this.#environment).bypassed(bytes);
+    (this.#running ?? this.#visit).bypassed(bytes);
   }
 
   /**
@@ -191,7 +189,7 @@ export class BaseRivulet {
    */
   measure(media: HTMLMediaElement, player?: PlayerState): void {
     checkMeasured(media, player);
-    this.#environment.measure(media, player);
+    this.#visit.measure(media, player);
   }
 
   /**
@@ -259,18 +257,18 @@ export class BaseRivulet {
    * @throws RivuletError `bad-option`.
    */
   prefetch(urls: PrefetchUrls): void {
-    this.#named = withNamed(this.#named, urls, this.#environment.pageUrl);
+    this.#named = withNamed(this.#named, urls, this.#visit.pageUrl);
     this.#joined?.sendHints();
   }
 
   /** Current stats: bytes by source, by peer and by resource. */
   get stats(): RivuletStats {
-    return this.#tab?.stats ?? this.#environment.stats;
+    return this.#tab?.stats ?? this.#visit.stats;
   }
 
   /** Whether this page downloads from peers and uploads to them, and which policies prevent that. */
   get sharing(): Sharing {
-    const { hasConsent, options } = this.#environment;
+    const { hasConsent, options } = this.#visit;
     const because: SharingPolicy[] = hasConsent ? [] : ["consent"];
     if (options.upload === false) because.push("upload");
     return this.#tab?.sharing ?? { downloads: false, uploads: false, because };
@@ -282,7 +280,7 @@ export class BaseRivulet {
    * @throws RivuletError `bad-option`.
    */
   setUpload(enabled: boolean): void {
-    this.#environment.setUpload(checkUpload(enabled));
+    this.#visit.setUpload(checkUpload(enabled));
     this.#tab?.setUpload(enabled);
   }
 
@@ -291,15 +289,15 @@ export class BaseRivulet {
    * @throws RivuletError `bad-option`.
    */
   stopSeeding(playlist: string): void {
-    const href = checkPlaylist(playlist, this.#environment.pageUrl);
+    const href = checkPlaylist(playlist, this.#visit.pageUrl);
     this.#stoppedTitles.add(href);
-    this.#environment.stopSeeding(href);
+    this.#visit.stopSeeding(href);
     this.#tab?.stopSeeding(href);
   }
 
   /** The option of that name, by which player integrations decide which requests to pass on. */
   get authHeaders(): readonly string[] | undefined {
-    return this.#options?.authHeaders;
+    return this.#visit.options.authHeaders;
   }
 
   /** The bandwidth estimate: throughput and time to first byte. Undefined before the first measurement. */
@@ -310,7 +308,7 @@ export class BaseRivulet {
   /** `starting`, `running`, `origin-only` or `destroyed`. */
   get state(): RivuletState["state"] {
     // Pages poll for `running`.
-    this.#environment.wake();
+    this.#visit.wake();
     if (this.#destroyed.signal.aborted) return "destroyed";
     return this.#error ? "origin-only" : (this.#tab?.state ?? "starting");
   }
@@ -333,7 +331,7 @@ export class BaseRivulet {
   /** The listed size of a resource in bytes; undefined when the manifest does not list it. */
   sizeOf(url: string): number | undefined {
     const tab = this.#wantedTab;
-    const absolute = parseUrl(url, this.#environment.pageUrl);
+    const absolute = parseUrl(url, this.#visit.pageUrl);
     return absolute && tab?.sizeOf(absolute.href);
   }
 
@@ -354,7 +352,7 @@ export class BaseRivulet {
   /** Closes all connections and streams. Afterwards `fetch` forwards to the global one. */
   async destroy(): Promise<void> {
     abortWith(this.#destroyed, new RivuletError("destroyed", "Rivulet was destroyed."));
-    this.#environment.close();
+    this.#visit.close();
     await this.#page.left;
     this.#emitter.clear();
   }
@@ -364,7 +362,7 @@ export class BaseRivulet {
   }
 
   get #wantedTab(): PageEngine | undefined {
-    this.#environment.wake();
+    this.#visit.wake();
     return this.#tab;
   }
 
@@ -373,14 +371,14 @@ export class BaseRivulet {
   }
 
   #wake(): Promise<AwakePage> {
-    this.#environment.wake();
+    this.#visit.wake();
     return this.#joining;
   }
 
   /** Waits for the engine no longer than `fetch` does. Undefined without consent, and after a failure. */
   async #awakeInTime(url = "", init: RivuletRequestInit = {}): Promise<AwakePage | undefined> {
-    this.#environment.wake();
-    if (this.#environment.hasConsent && !this.#error) await this.#environment.waitFor(url, init);
+    this.#visit.wake();
+    if (this.#visit.hasConsent && !this.#error) await this.#visit.waitFor(url, init);
     return this.#joined;
   }
 
@@ -390,6 +388,6 @@ export class BaseRivulet {
 
   /** The engine reports what is no URL. */
   #absolute(url: string): string {
-    return (url && parseUrl(url, this.#environment.pageUrl)?.href) || url;
+    return (url && parseUrl(url, this.#visit.pageUrl)?.href) || url;
   }
 }

@@ -6,7 +6,7 @@ import { plainGet } from "../client/http.ts";
 import { mayStore } from "../client/may-store.ts";
 import { asRange, rangeAt, rangeOf } from "../client/media/byte-ranges.ts";
 import { canonicalNames, playlistOrFolder } from "../client/media/canonical-names.ts";
-import { fetchAndCopy, type SegmentHolder } from "../client/media/segment-copy.ts";
+import type { SegmentInit } from "../client/media/segment-copy.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { pageStorage } from "../client/page-storage.ts";
 import type { Playback, RivuletRequestInit } from "../client/playback.ts";
@@ -35,7 +35,7 @@ const READ_MS = 1000;
 const MAX_TITLES = 8;
 
 /** See `Visit`. */
-interface StoredVisit extends Versioned, SegmentHolder {
+interface StoredVisit extends Versioned {
   readonly options: GivenOptions;
   readonly page: { readonly signal: AbortSignal };
   readonly account: Account;
@@ -43,6 +43,7 @@ interface StoredVisit extends Versioned, SegmentHolder {
   readonly waiting: { readonly presence: Pick<WaitingPresence, "welcome"> } | undefined;
   storedTracks: Map<string, readonly [url: string, Playback | undefined]> | undefined;
   onHeld: (() => void) | undefined;
+  fetchSegment(url: string, init: SegmentInit): Promise<Response>;
   stored: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
 }
 
@@ -80,7 +81,7 @@ class StoredReader {
     this.#compareHeld();
     const reuse = await this.#indexOf(url, playback).request(segmentOf(url, range, playback), request);
     if (reuse?.by === "revalidation")
-      return fetchAndCopy(url, { ...init, cache: "no-cache", ownLoader: undefined }, visit);
+      return visit.fetchSegment(url, { ...init, cache: "no-cache", ownLoader: undefined });
     if (reuse?.by !== "store") return undefined;
     const response = await readSegment(reuse.entry.file, url);
     if (!response) return undefined;

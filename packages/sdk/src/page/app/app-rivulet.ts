@@ -19,7 +19,7 @@ export class AppRivulet extends BaseRivulet {
     try {
       refuseOldBrowser();
       const visit = new AppVisit(loader, options, environment);
-      super(options, visit);
+      super(visit);
       this.#visit = visit;
       // Node.js with WebRTC has no first frame to wait for.
       const isPeerWithoutPage = environment || (!globalThis.document && webRtcSupported());

@@ -7,5 +7,5 @@ export function ownTag(): HTMLScriptElement | undefined {
   if (currentScript instanceof HTMLScriptElement) return currentScript;
   const scripts = [...document.querySelectorAll<HTMLScriptElement>("script[src],script[type=module]")];
   const find = (selector: string) => scripts.find((script) => script.matches(selector));
-  return find("[data-signal],[data-manifest],[data-engine*=rivulet]") ?? find("[src*=rivulet]");
+  return find("[data-signal],[data-manifest],[data-engine]") ?? find("[src*=rivulet]");
 }

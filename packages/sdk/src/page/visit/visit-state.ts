@@ -1,5 +1,5 @@
 import { VERSION } from "../../base/version.ts";
-import type { SegmentHolder } from "../../client/media/segment-copy.ts";
+import { fetchAndCopy, type SegmentHolder, type SegmentInit } from "../../client/media/segment-copy.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { Playback, RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
 import { EarlyMedia } from "../../client/quality/early-media.ts";
@@ -33,7 +33,7 @@ export class VisitState implements SegmentHolder {
   account = new Account();
   quality: Pick<QualityReader, "measure"> = this.media;
   declare waiting: WaitingPage | undefined;
-  /** Set where an earlier page has stored segments; see `TabEnvironment`. */
+  /** Set where an earlier page has stored segments; see `PageVisit`. */
   declare stored: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
   /** By track, a segment that `stored` has served. An engine then seeds the track. */
   declare storedTracks: Map<string, readonly [url: string, Playback | undefined]> | undefined;
@@ -62,6 +62,10 @@ export class VisitState implements SegmentHolder {
 
   fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
     return fetch(input, init);
+  }
+
+  fetchSegment(url: string, init: SegmentInit): Promise<Response> {
+    return fetchAndCopy(url, init, this);
   }
 
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void {

@@ -21,7 +21,7 @@ import { pageUrl, parseUrl } from "../../platform/urls.ts";
 import { webRtcSupported } from "../../platform/webrtc/support.ts";
 import { AdviceTrigger } from "../advice/trigger.ts";
 import type { AwakePage, PageParts } from "../awake-page.ts";
-import type { BaseRivulet, TabEnvironment } from "../base-rivulet.ts";
+import type { BaseRivulet, PageVisit } from "../base-rivulet.ts";
 import type { BlockingCause } from "../blocking-cause.ts";
 import { firstFrames } from "../first-frames.ts";
 import { WaitingPage, type WaitingSite } from "../presence/waiting-page.ts";
@@ -33,7 +33,7 @@ import { VisitState } from "./visit-state.ts";
  * A visit has three moments. At `start` it does only what a player's first request needs. After that request it connects to the
  * signaling server. After the first frame it loads further scripts.
  */
-export abstract class Visit extends VisitState implements TabEnvironment {
+export abstract class Visit extends VisitState implements PageVisit {
   /** Set while the page could share. */
   declare adviceTrigger: AdviceTrigger | undefined;
   #rivulet!: BaseRivulet;
