@@ -3,5 +3,5 @@ export function hasRivuletName(worker: Pick<ServiceWorker, "scriptURL"> | null |
   return /\/rivulet-sw[^/]*$/.test(worker?.scriptURL ?? "");
 }
 
-/** Query parameter of a temporary Service Worker that only takes pages off another one (service-worker-handover.ts). */
+/** Query parameter of a temporary Service Worker that only takes pages off another one (service-worker-yield.ts). */
 export const STAND_IN = "stand-in";

@@ -14,7 +14,7 @@ const BODY_READERS = ["arrayBuffer", "blob", "bytes", "formData", "json", "text"
   (name) => name in Response.prototype,
 );
 
-/** The origin's response to a page's request, passed on as it arrives. Another source can continue it (takeover.ts). */
+/** The origin's response to a page's request, passed on as it arrives. Another source can continue it (transfer.ts). */
 export class Download {
   readonly request: Request;
   /** The origin's response. Only this object reads its body. */

@@ -16,7 +16,7 @@ export interface LeadingTab {
 }
 
 export interface Leading extends LeadingTab {
-  /** See takeover.ts, which only a page with an engine needs. */
+  /** See transfer.ts, which only a page with an engine needs. */
   readonly transfer: (download: Download) => Promise<void>;
 }
 
