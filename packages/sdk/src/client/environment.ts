@@ -85,8 +85,11 @@ export interface ClientEnvironment extends Environment {
 }
 
 /** What a browser gives. `early`: a socket to the signaling server, dialled at `dialledAt` by `performance.now()`. */
-export function browserEnvironment(early?: WebSocket, dialledAt?: number): Environment {
-  const fetch = globalThis.fetch.bind(globalThis);
+export function browserEnvironment(
+  early?: WebSocket,
+  dialledAt?: number,
+  fetch = globalThis.fetch.bind(globalThis),
+): Environment {
   const sockets = early && { WebSocket: reuseSocket(early, WebSocket) };
   const ice = assignedIceServers();
   return {

@@ -25,6 +25,8 @@ export class AppVisit extends Visit {
   declare readonly scripts: AppLoader;
   /** In place of the browser's. */
   readonly environment: Environment | undefined;
+  /** The global `fetch`, taken now by an engine that starts at once: the app may replace it with the instance's. */
+  readonly boundFetch = this.scripts.hasEngine ? globalThis.fetch?.bind(globalThis) : undefined;
   declare engine: Client | undefined;
   readonly ipfs = this.options.gateways && Promise.resolve(ipfsFetch(this));
   protected readonly waitingSite = undefined;
@@ -43,7 +45,7 @@ export class AppVisit extends Visit {
   }
 
   override fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
-    return (this.environment ?? globalThis).fetch(input, init);
+    return this.environment?.fetch(input, init) ?? (this.boundFetch ?? fetch)(input, init);
   }
 
   override async waitFor(url: string, segment: RivuletRequestInit): Promise<boolean> {

@@ -14,7 +14,9 @@ import type { VisitState } from "../visit/visit-state.ts";
 interface OwnVisit extends VisitState {
   readonly scripts: Loader & { readonly workerUrl: string | undefined };
   readonly environment: Environment | undefined;
+  readonly boundFetch: typeof fetch | undefined;
   readonly pageUrl: string;
+  readonly awake: Promise<unknown>;
   engine: Client | undefined;
 }
 
@@ -29,20 +31,29 @@ export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScri
   const createEngine = await starter.load(scripts.load("core"), {
     workerUrl: scripts.workerUrl,
     given: visit.environment,
+    fetch: visit.boundFetch,
   });
   throwIfAborted(page.signal);
   const engine = createEngine();
   visit.engine = engine;
 
   // The engine computes `stats` only for a listener.
-  const forwarded = new Set<keyof RivuletEvents>();
+  const forwarded = new Set<keyof RivuletEvents>(["problem"]);
   const listen = (name: keyof RivuletEvents) => {
     if (!forwarded.has(name)) engine.on(name, (event) => page.emitter.emit(name, event));
     forwarded.add(name);
   };
-  for (const name of ["problem", "tracker", "manifests", ...page.eventNames] as const) listen(name);
+  engine.on("problem", (problem) => {
+    const emit = () => page.emitter.emit("problem", problem);
+    // The instance has the engine's `state` and `error` only once it is awake.
+    if (problem === engine.error) void visit.awake.then(emit);
+    else emit();
+  });
+  for (const name of ["tracker", "manifests", ...page.eventNames] as const) listen(name);
   await engine.ready.catch(() => undefined);
   page.eventNames.forEach(listen);
+  // What the visit has counted since the engine took its account.
+  engine.bypassed(visit.account.totals.unlistedBytes ?? 0);
   engine.setUpload(visit.options.upload !== false);
   for (const playlist of page.stoppedTitles) engine.stopSeeding(playlist);
 

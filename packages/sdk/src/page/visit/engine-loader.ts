@@ -21,6 +21,8 @@ interface EngineSetup {
   readonly added?: Partial<Environment>;
   /** An environment in place of the browser's. */
   readonly given?: Environment | undefined;
+  /** In place of the global one. */
+  readonly fetch?: typeof fetch | undefined;
 }
 
 /** Starts the engines of one page. The first continues what the page began while it waited. */
@@ -44,7 +46,10 @@ export class EngineStarter {
   }
 
   /** Loads an engine, and in parallel all that it will need. Resolves with a function that creates it. */
-  async load(loadingCore: Promise<Core>, { workerUrl, added, given }: EngineSetup): Promise<() => Client> {
+  async load(
+    loadingCore: Promise<Core>,
+    { workerUrl, added, given, fetch }: EngineSetup,
+  ): Promise<() => Client> {
     const visit = this.#visit;
     const { options, waiting, scripts } = visit;
     const url = options.engineWorker ?? workerUrl;
@@ -94,7 +99,7 @@ export class EngineStarter {
       // Not copied: `pageUrl` may change.
       const environment: Environment = given
         ? Object.create(given)
-        : Object.assign(core.browserEnvironment(socket, dialled && dialledAt), own);
+        : Object.assign(core.browserEnvironment(socket, dialled && dialledAt, fetch), own);
       return core.createClient(withTokenOf(socket, options), Object.assign(environment, loaders));
     };
   }

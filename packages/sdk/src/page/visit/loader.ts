@@ -7,7 +7,7 @@ import type { StartWaiting } from "../../client/waiting-plugin.ts";
 /** The page's half of the engine. */
 export interface Core {
   readonly createClient: (options: GivenOptions, environment: ClientEnvironment) => Client;
-  readonly browserEnvironment: (early?: WebSocket, dialledAt?: number) => Environment;
+  readonly browserEnvironment: (early?: WebSocket, dialledAt?: number, send?: typeof fetch) => Environment;
 }
 
 export type QualityScript = Pick<typeof import("../../client/quality/page-quality.ts"), "readerFor">;
