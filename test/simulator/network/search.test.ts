@@ -95,3 +95,16 @@ test("a peer serves a burst of at most 20 queries", () => {
   world.run(second);
   assert.equal(answers, 20);
 });
+
+for (const nodes of [128, 129])
+  test(`of ${nodes} other nodes, a search reaches 128`, () => {
+    const world = new SimNetwork({ meterEvery: 1000 });
+    // The super peer is one of them.
+    const [requester] = Array.from({ length: nodes }, () => world.add());
+    world.run(2 * second);
+    const reached = new Set<SimPeer>();
+    for (const peer of world.peers.values())
+      peer.intercept = ({ type }) => void (type === "query" && reached.add(peer));
+    requester?.search("alps");
+    assert.equal(reached.size, 128);
+  });

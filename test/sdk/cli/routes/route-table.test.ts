@@ -248,3 +248,14 @@ test("rivulet manifest puts the table beside a manifest in the folder, and into 
     { from: "p", id: name.replace(".json", "") },
   ]);
 });
+
+test("a page leads to at most 200 files", async (t) => {
+  const images = Array.from({ length: 201 }, (_, at) => `${at}.png`);
+  const pageOf = (count: number) =>
+    images
+      .slice(0, count)
+      .map((name) => `<img src=${name}>`)
+      .join("");
+  const { at } = await build(t, { "a.html": pageOf(200), "b.html": pageOf(201) }, images.join(" "));
+  for (const page of ["a", "b"]) assert.equal(await at(page), images.slice(0, 200).join(" "), page);
+});

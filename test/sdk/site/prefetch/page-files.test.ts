@@ -48,3 +48,10 @@ test("anything but a URL or a glob is refused", () => {
   for (const bad of [undefined, 5, "", [null], ["https://"], {}])
     assert.throws(() => withNamed([], bad as string, SITE), { code: "bad-option" });
 });
+
+test("a folder or a glob names at most 200 files", () => {
+  const files = Array.from({ length: 201 }, (_, at) => `m/${at}.glb`);
+  for (const name of ["m/", "*.glb"])
+    for (const count of [200, 201])
+      assert.equal(found(["named", name], files.slice(0, count).join(" ")), files.slice(0, 200).join(" "));
+});

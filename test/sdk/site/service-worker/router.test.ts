@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { MIB } from "#sdk/base/bytes.ts";
 import { KeepAlive } from "#sdk/site/service-worker/keep-alive.ts";
 import { KnownManifests } from "#sdk/site/service-worker/listed-files.ts";
 import { PeerHistory } from "#sdk/site/service-worker/peer-history.ts";
+import { PlayerResponder } from "#sdk/site/service-worker/player-responder.ts";
 import { Players } from "#sdk/site/service-worker/players.ts";
+import { Responder } from "#sdk/site/service-worker/responder.ts";
 import { Router } from "#sdk/site/service-worker/router.ts";
 import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
 import { fakeNetwork } from "../../../support/site/fake-network.ts";
@@ -48,4 +51,21 @@ test("a request for several ranges, or for none of the file's bytes, is left to 
   assert.equal((await respond("bytes=0-9"))?.status, 206);
   for (const range of ["bytes=0-9,20-29", `bytes=${VIDEO_BYTES.length}-`, "items=0-9"])
     assert.equal(respond(range), undefined, range);
+});
+
+test("peers can continue a player's response if its file has 4 MiB or more, whatever the range", async (t) => {
+  const { listed, heads, router } = await openRouter(t);
+  const respond = (text: string) => async () => ({ response: new Response(text), isSynthetic: true });
+  t.mock.method(Responder.prototype, "get", respond("small"));
+  t.mock.method(PlayerResponder.prototype, "get", respond("large"));
+  t.mock.method(router.admission, "admits", async () => true);
+  const range = "bytes=1000-";
+  const request = Object.defineProperty(new Request(VIDEO, { headers: { range } }), "destination", {
+    value: "video",
+  });
+  const play = async (sizeBytes: number) => {
+    heads.record(Object.assign(listed, { sizeBytes }), new Headers(), { isListed: true, isCached: false });
+    return (await router.respond({ request, clientId: "a" } as never, { url: VIDEO, range }))?.text();
+  };
+  assert.deepEqual([await play(4 * MIB - 1), await play(4 * MIB)], ["small", "large"]);
 });

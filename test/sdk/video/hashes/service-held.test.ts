@@ -132,3 +132,21 @@ test("a viewer waits for the segment that a peer is loading", async (t) => {
   await Promise.all([loading, waiting]);
   assert.deepEqual(copies([third]), [1]);
 });
+
+for (const [behindMs, isAtEdge] of [
+  [30_000, true],
+  [30_001, false],
+] as const)
+  test(`${behindMs} ms behind the live edge, a viewer requests ${isAtEdge ? "" : "no "}hashes of what its peers lack`, async (t) => {
+    const { publish, viewer, origin } = await openCatalogue(t);
+    const segments = publish();
+    await viewer().load(FILM, named(segments.slice(-1), { live: true }));
+    const newcomer = viewer();
+    await newcomer.follow(FILM, named(segments.slice(0, 1), { live: true, latencyMs: 600_000 }));
+    origin.log.reset();
+    // The buffer is not behind the edge.
+    const playback = { live: true, dueInMs: 8000, latencyMs: behindMs + 8000 };
+    await newcomer.load(FILM, named(segments.slice(1, 2), playback));
+    const isHashed = origin.log.requests().some(({ path }) => path.startsWith("/map/"));
+    assert.equal(isHashed, isAtEdge);
+  });

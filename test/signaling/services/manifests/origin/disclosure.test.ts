@@ -27,6 +27,8 @@ const PRIVATE = {
   "content.key": noise("key", 16),
   "keys.bin": noise("keys", 70_000),
   secret: noise("secret", 16),
+  "1023.bin": noise("short", 1023),
+  "1024.bin": noise("long", 1024),
   ".env": text("PASSWORD=1\n"),
   ".hidden/3.ts": noise("3", 70_000),
   "index.m3u8": Buffer.from(vod(3000)),
@@ -203,4 +205,11 @@ test("the check of a page's own segment confirms no guess at a short range", asy
 test("behind the service's own login, a short file and a key with a path parameter are withheld", async (t) => {
   const { listed, manifestStatus } = await site(t, "login", true);
   assert.deepEqual([await manifestStatus("/a/secret"), await listed("/a/content.key;.ts")], [403, undefined]);
+});
+
+test("a range, or a file behind a login, has hashes from 1 KiB on", async (t) => {
+  const { listed, manifestStatus } = await site(t, "login", true);
+  const ofRange = (sizeBytes: number) => listed("/a/0.ts?token=paid", { offset: 4096, sizeBytes });
+  assert.deepEqual([await ofRange(1023), await ofRange(1024)], [undefined, 1024]);
+  assert.deepEqual([await manifestStatus("/a/1023.bin"), await manifestStatus("/a/1024.bin")], [403, 200]);
 });
