@@ -39,9 +39,16 @@ export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScri
 
   // The engine computes `stats` only for a listener.
   const forwarded = new Set<keyof RivuletEvents>(["problem"]);
+  // It emits each change once, so one that came between two of the page's listeners is repeated.
+  let hasMissedStats = false;
+  const forward = <Name extends keyof RivuletEvents>(name: Name, event: RivuletEvents[Name]) => {
+    if (name === "stats") hasMissedStats = !page.emitter.has(name);
+    page.emitter.emit(name, event);
+  };
   const listen = (name: keyof RivuletEvents) => {
-    if (!forwarded.has(name)) engine.on(name, (event) => page.emitter.emit(name, event));
+    if (!forwarded.has(name)) engine.on(name, (event) => forward(name, event));
     forwarded.add(name);
+    if (name === "stats") queueMicrotask(() => hasMissedStats && forward(name, engine.stats));
   };
   engine.on("problem", (problem) => {
     const emit = () => page.emitter.emit("problem", problem);
