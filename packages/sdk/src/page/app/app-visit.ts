@@ -26,7 +26,7 @@ export class AppVisit extends Visit {
   /** In place of the browser's. */
   readonly environment: Environment | undefined;
   /** The global `fetch`, taken now by an engine that starts at once: the app may replace it with the instance's. */
-  readonly boundFetch = this.scripts.hasEngine ? globalThis.fetch?.bind(globalThis) : undefined;
+  readonly boundFetch: typeof fetch | undefined;
   declare engine: Client | undefined;
   readonly ipfs = this.options.gateways && Promise.resolve(ipfsFetch(this));
   protected readonly waitingSite = undefined;
@@ -34,6 +34,7 @@ export class AppVisit extends Visit {
   constructor(scripts: AppLoader, options: GivenOptions, environment: Environment | undefined) {
     super(scripts, options);
     this.environment = environment;
+    this.boundFetch = scripts.hasEngine ? globalThis.fetch?.bind(globalThis) : undefined;
   }
 
   override get pageUrl(): string {
