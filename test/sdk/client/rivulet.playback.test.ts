@@ -110,6 +110,18 @@ test("media that is needed now does not wait for a manifest that is slow to come
   assert.deepEqual(plain, ["/video.bin"]);
 });
 
+test("a request that peers cannot serve does not wait for the manifest", async (t) => {
+  const { rivulet } = await waitingForManifest(t);
+  const since = performance.now();
+  for (const init of [
+    { cache: "no-store" },
+    { headers: { authorization: "Bearer x" } },
+    { method: "HEAD" },
+  ] as const)
+    await bytesIn(await rivulet.fetch("/data.json", init));
+  assert.ok(performance.now() - since < 500, "in virtual time");
+});
+
 test("media that is needed later waits for the manifest, for a while", async (t) => {
   const { rivulet, plain, release } = await waitingForManifest(t);
   const later = rivulet.fetch("/video.bin", { playback: { dueInMs: 1_000_000 } });

@@ -95,6 +95,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
         waitFor: () => joining.then(Boolean),
         fetch: (input, init) => fetch(input, init),
         fetchSegment: (url, init) => fetch(url, init),
+        mayServe: (_, init) => (init?.method ?? "GET") === "GET",
         stats: NO_STATS,
         options: absolute,
         setUpload: (upload) => void Object.assign(absolute, { upload }),

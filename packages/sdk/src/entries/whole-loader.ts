@@ -2,6 +2,7 @@
 
 import { RivuletError } from "../base/errors.ts";
 import { prepareEngine } from "../client/engine-worker/local-engine.ts";
+import { plainGet } from "../client/http.ts";
 import * as ipfs from "../ipfs/index.ts";
 import * as advice from "../page/advice/index.ts";
 import type { AppLoader } from "../page/app/app-visit.ts";
@@ -29,6 +30,7 @@ const MODULES: Partial<Modules> = {
 
 export const loader: AppLoader = {
   hasEngine: true,
+  plainGet,
   async load<Name extends keyof Modules>(name: Name) {
     const found: Modules[Name] | undefined = MODULES[name];
     if (found === undefined)

@@ -34,6 +34,8 @@ export interface PageVisit extends Pick<BaseRivulet, "stats" | "measure" | "stop
   join(parts: PageParts, rivulet: BaseRivulet): Promise<AwakePage>;
   /** Starts the engine now, or with the visitor's consent. */
   wake(): void;
+  /** False for a request that no engine would serve. */
+  mayServe(input: Request | string, init: RequestInit | undefined): boolean;
   /** Settles when a request has waited long enough for `join`. False: it must not wait for the engine either. */
   waitFor(url: string, segment: RivuletRequestInit): Promise<boolean>;
   /** Requests a segment from the origin, and holds a copy. */
@@ -122,7 +124,7 @@ export class BaseRivulet {
     const visit = this.#visit;
     const since = performance.now();
     const request = isInstance(input, Request) ? input : undefined;
-    const { method = request?.method ?? "GET", signal = request?.signal, playback } = init ?? {};
+    const { signal = request?.signal, playback } = init ?? {};
     // The page's URL may change before the origin request is sent.
     const url = request?.url ?? this.#absolute(String(input));
     const send = async () => {
@@ -133,14 +135,14 @@ export class BaseRivulet {
     if (playback && this.#destroyed.signal.aborted) warnOfDestroyed();
     this.#stoppedTitles.delete(playback?.playlist ?? "");
     if (!visit.hasConsent || this.#destroyed.signal.aborted) return send();
-    const isGet = /^get$/i.test(method);
-    const isSegment = isGet && init && playback && !playback.bytes && !request && url.startsWith("http");
+    const mayServe = visit.mayServe(request ?? url, init);
+    const isSegment = mayServe && init && playback && !playback.bytes && !request && url.startsWith("http");
     const sendAndCopy = () => (isSegment ? visit.fetchSegment(url, init) : send());
     if (this.#error) return visit.isOriginOnly ? sendAndCopy() : send();
     throwIfAborted(signal);
     const isStarting = !this.#running;
     const mayWait =
-      isGet && (await abortable(visit.waitFor(url, isSegment ? init : {}), signal ?? undefined));
+      mayServe && (await abortable(visit.waitFor(url, isSegment ? init : {}), signal ?? undefined));
     const stored = isSegment && !this.#running && (await visit.stored?.(url, init));
     if (stored) return stored;
     if (this.#joined) {

@@ -2,6 +2,7 @@ import type { RivuletError } from "../../base/errors.ts";
 import type { Client } from "../../client/client.ts";
 import { manifestTimeoutMs } from "../../client/deadlines.ts";
 import type { Environment } from "../../client/environment.ts";
+import type { plainGet } from "../../client/http.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import type { RivuletStats } from "../../client/stats/statistics.ts";
@@ -15,6 +16,8 @@ import { Visit } from "../visit/visit.ts";
 export interface AppLoader extends Loader {
   /** The engine needs no download, so it starts at once. */
   readonly hasEngine?: boolean;
+  /** Comes with the engine. */
+  readonly plainGet?: typeof plainGet;
   /** The URL of `rivulet-worker.js`. Undefined where no Web Worker may be started from it. */
   readonly workerUrl: string | undefined;
   loadApp(): Promise<typeof import("./own-engine.ts")>;
@@ -47,6 +50,12 @@ export class AppVisit extends Visit {
 
   override fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
     return this.environment?.fetch(input, init) ?? (this.boundFetch ?? fetch)(input, init);
+  }
+
+  override mayServe(input: Request | string, init: RequestInit | undefined): boolean {
+    const { plainGet } = this.scripts;
+    if (!plainGet) return super.mayServe(input, init);
+    return plainGet(input, init, this.pageUrl, this.options.authHeaders) !== undefined;
   }
 
   override async waitFor(url: string, segment: RivuletRequestInit): Promise<boolean> {

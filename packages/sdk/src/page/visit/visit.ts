@@ -124,6 +124,11 @@ export abstract class Visit extends VisitState implements PageVisit {
     return this.awake;
   }
 
+  /** The other rules come with the engine. */
+  mayServe(input: Request | string, init: RequestInit | undefined): boolean {
+    return /^get$/i.test(init?.method ?? (input as Request).method ?? "GET");
+  }
+
   async waitFor(url: string, segment: RivuletRequestInit): Promise<boolean> {
     const { playback } = segment;
     const waitMs = playback ? setupWaitMs(playback) : Number.POSITIVE_INFINITY;
