@@ -102,8 +102,9 @@ const TAG_PAGES: readonly TagPage[] = [
     name: "docs/privacy.md, Consent",
     code: `<script>localStorage.setItem("p2p-consent", "yes")</script>${exampleOf("Consent", "html", "docs/privacy.md")}${PLAYER}`,
     async works(viewer) {
-      await viewer.page.click("#agree");
-      await viewer.page.click("#decline");
+      // A locator waits until the page has drawn its button, and that stands still.
+      await viewer.page.locator("#agree").click();
+      await viewer.page.locator("#decline").click();
       assert.equal(await viewer.page.evaluate("localStorage.length"), 0);
       await watch(viewer);
     },
