@@ -54,7 +54,8 @@ export class AppVisit extends Visit {
 
   override mayServe(input: Request | string, init: RequestInit | undefined): boolean {
     const { plainGet } = this.scripts;
-    if (!plainGet) return super.mayServe(input, init);
+    // The engine fetches all `ipfs:` URLs, so that it knows which gateways have lied.
+    if (!plainGet || isIpfs(input)) return super.mayServe(input, init);
     return plainGet(input, init, this.pageUrl, this.options.authHeaders) !== undefined;
   }
 
