@@ -16,6 +16,9 @@ const { modules, scripts, commands, flags, errorCodes, tag } = fixture<{
   tag: { dataset: DOMStringMap; options: object };
 }>("names");
 
+/** The changelog has the upgrade step. */
+const REMOVED_SCRIPTS = ["@rivulet/sdk/rivulet-engine.js"];
+
 const packages = join(import.meta.dirname, "../../packages");
 
 for (const [path, names] of Object.entries(modules)) {
@@ -25,7 +28,8 @@ for (const [path, names] of Object.entries(modules)) {
 }
 
 test("the packages have the released scripts and commands", () => {
-  for (const path of scripts) assert.doesNotThrow(() => createRequire(import.meta.url).resolve(path));
+  for (const path of scripts.filter((one) => !REMOVED_SCRIPTS.includes(one)))
+    assert.doesNotThrow(() => createRequire(import.meta.url).resolve(path));
   for (const [name, command] of Object.entries(commands)) {
     const { bin } = JSON.parse(readFileSync(join(packages, name, "package.json"), "utf8"));
     assert.ok(bin[command] && existsSync(join(packages, name, bin[command])), command);
