@@ -7,7 +7,7 @@ export class EarlyMedia {
 
   measure(media: HTMLMediaElement, player?: PlayerState): void {
     const start = this.seen.get(media) ?? {};
-    start.player = { ...start.player, ...player };
+    if (player) start.player = { ...start.player, ...player };
     this.seen.set(media, start);
     if (start.playingMs) return;
     // A player may be attached long before it has a source.

@@ -30,14 +30,12 @@ interface Account {
   untaken: QualityStats;
 }
 
-/** Starts measuring at the first call. Undefined outside a page. `earlier`: see `EarlyMedia`; it is emptied. */
-export function pageQuality(earlier?: Map<HTMLMediaElement, EarlyStart>): PageQuality | undefined {
+/** Starts measuring at the first call. Undefined outside a page. `earlier`: see `EarlyMedia`. */
+export function pageQuality(earlier?: ReadonlyMap<HTMLMediaElement, EarlyStart>): PageQuality | undefined {
   // Servers that render pages may define some of these: Angular has the classes, and no document.
   if (!globalThis.HTMLVideoElement || !globalThis.document || !globalThis.addEventListener) return undefined;
   const page = document as MeasuredPage;
-  page[QUALITY] ??= new PageQuality(new Map(earlier));
-  for (const [media, { player }] of earlier ?? []) page[QUALITY].measure(media, player);
-  earlier?.clear();
+  page[QUALITY] ??= new PageQuality(earlier);
   return page[QUALITY];
 }
 
@@ -56,7 +54,10 @@ export function readerFor(
 ): QualityReader | undefined {
   // Another instance may have measured before the visitor's consent.
   const isTooEarly = visit.siteOptions.consent && visit.quality === visit.media && QUALITY in document;
-  const reader = pageQuality(visit.media.seen)?.reader(sizeOf, onChange);
+  const { seen } = visit.media;
+  const reader = pageQuality(seen)?.reader(sizeOf, onChange);
+  for (const [media, { player }] of seen) reader?.measure(media, player);
+  seen.clear();
   if (isTooEarly) reader?.take();
   if (reader) visit.quality = reader;
   return reader;
