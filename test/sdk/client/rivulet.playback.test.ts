@@ -26,7 +26,7 @@ function noted(urls: string[]): Partial<Environment> {
 }
 
 /** A visitor whose manifest comes when the test says so. */
-async function waitingForManifest(t: TestContext, environment: Partial<Environment> = {}) {
+async function waitingForManifest(t: TestContext) {
   const gate = deferred();
   // Before its visitors go: nobody is to sit out the silence of a manifest that never comes.
   t.after(() => gate.resolve());
@@ -39,7 +39,7 @@ async function waitingForManifest(t: TestContext, environment: Partial<Environme
     return fetch(url, init);
   };
   return {
-    ...site.visit({ environment: { ...environment, fetch: held } }),
+    ...site.visit({ environment: { fetch: held } }),
     plain,
     release: () => gate.resolve(),
   };

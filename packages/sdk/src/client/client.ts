@@ -74,7 +74,6 @@ export class Client {
     this.#lifecycle = new Lifecycle(options, {
       environment,
       plugins,
-      extension: environment.extension,
       emitter: this.#emitter,
       account: this.#account,
       debug: this.#debug,

@@ -8,8 +8,8 @@ export const overlay: Plugin = { setUp };
 
 /** Loads the overlay's extension for `superPeers`, as a second source of peers, and for a search. */
 function setUp(context: SessionContext): Hooks {
-  const { options, extension, discovery, problem } = context;
-  const load = () => extension("network") as Promise<typeof import("./index.ts")>;
+  const { options, environment, discovery, problem } = context;
+  const load = () => environment.extension("network") as Promise<typeof import("./index.ts")>;
   let loaded: PageNetwork | undefined;
   let network = Promise.resolve(loaded);
   let isClosed = false;

@@ -12,7 +12,7 @@ test("a viewer who returns to a channel follows its chain again, and two players
   class ChainRunner {
     close() {}
   }
-  const parts = { environment: { now: () => now }, extension: async () => ({ ChainRunner }) };
+  const parts = { environment: { now: () => now, extension: async () => ({ ChainRunner }) } };
   const chain = new FollowedChain(parts as never, {} as never);
   const channels = [channel(), channel()] as const;
   const followed = async () => {

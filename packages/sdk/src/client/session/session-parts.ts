@@ -7,7 +7,6 @@ import type { Logins } from "../admission/logins.ts";
 import type { DebugLog } from "../debug-log.ts";
 import type { ClientEnvironment } from "../environment.ts";
 import type { RivuletEvents } from "../events.ts";
-import type { LoadExtension } from "../extension.ts";
 import type { ServiceOffer } from "../media/service-offer.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { PageStorage } from "../page-storage.ts";
@@ -26,7 +25,6 @@ export interface InstanceParts {
   readonly environment: ClientEnvironment;
   /** Each is a `Plugin`, a type that cannot be imported here without a cycle. */
   readonly plugins: Readonly<Record<string, object>>;
-  readonly extension: LoadExtension;
   readonly emitter: Emitter<RivuletEvents>;
   readonly debug: DebugLog;
   /** Reports a non-fatal error on the console and as an event. */

@@ -7,7 +7,7 @@ import type { EngineEvent } from "../../engine/io.ts";
 import type { ChainRunner } from "./index.ts";
 
 type ChainSession = ConstructorParameters<typeof ChainRunner>[1];
-type ChainParts = Pick<SessionParts, "extension" | "peer" | "environment" | "problem">;
+type ChainParts = Pick<SessionParts, "peer" | "environment" | "problem">;
 
 /** After this time without a request, a stream gives way to another one that is being played. */
 const IDLE_MS = 15 * second;
@@ -51,8 +51,8 @@ export class FollowedChain implements Hooks {
     this.#playedAt = this.#parts.environment.now();
     if (!stream) return;
     stream.input({ type: "chain-followed", content: stream.manifest.content });
-    const { extension, problem } = this.#parts;
-    const loading = extension("chain") as Promise<typeof import("./index.ts")>;
+    const { environment, problem } = this.#parts;
+    const loading = environment.extension("chain") as Promise<typeof import("./index.ts")>;
     loading.then(({ ChainRunner }) => {
       if (this.#stream !== stream || this.#runner || !stream.live) return;
       this.#runner = new ChainRunner({ ...this.#parts, ...stream.source }, this.#session, stream.input);

@@ -6,10 +6,10 @@ import type { WatchedSeeder } from "./index.ts";
 /** Loads `rivulet-watched.js` for a page with the option `seedWatched`. */
 export const watched: Plugin = {
   start(session) {
-    const { options, extension, problem, storage } = session.parts;
+    const { options, environment, problem, storage } = session.parts;
     if (!options.seedWatched || !storage) return undefined;
     const parts = { ...session.parts, session, storage, ListedSegments, SegmentLists };
-    const seeder = (extension("watched") as Promise<typeof import("./index.ts")>)
+    const seeder = (environment.extension("watched") as Promise<typeof import("./index.ts")>)
       .then(({ WatchedSeeder }) => new WatchedSeeder(parts))
       .catch(problem);
     const tell = (call: (seeder: WatchedSeeder) => void) => void seeder.then((one) => one && call(one));
