@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "#test/support/client/stream-site.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
-/** No link carries the first bit rate, and any the second. */
+/** The viewer's link is too slow for its segments, so it has room only beside the second ladder. */
 const [TOO_HIGH, LOW] = [1e15, 1];
 const upTo = (topBitrate: number, segments: readonly TestSegment[]) =>
   segments.map((segment) => ({ ...segment, durationMs: 2000, topBitrate }));
@@ -18,6 +18,9 @@ for (const hashes of ["service", "manifest"] as const)
     const { rivulet } = viewer;
     await holder.load(playlist, film);
 
+    await rivulet.ready;
+    const timing = { firstByteMs: 0, bodyMs: 20_000 };
+    await rivulet.keep("/advert.ts", new Uint8Array(600_000), { timing });
     await viewer.load(playlist, upTo(TOO_HIGH, film.slice(0, 1)));
     await waitFor(() => rivulet.stats.peers.length > 0);
     site.origin.log.reset();

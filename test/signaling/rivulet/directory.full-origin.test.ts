@@ -44,12 +44,30 @@ test("a viewer's largest swarm decides, because a low rendition's has only slow 
   for (const n of [3, 4, 5]) assert.equal(announce(n, true, { swarm: 1 }), false);
 });
 
-test("a flash crowd counts as filling the origin while it joins, and a large steady audience does not", () => {
+test("arrivals do not make the origin full, nor does a steady share of slow viewers", () => {
+  for (const oneIn of [2, 5, 20]) {
+    const { announce } = audience();
+    const crowd = Array.from({ length: 200 }, (_, n) => announce(n, n % oneIn === 1, { afterMs: 50 }));
+    assert.ok(!crowd.includes(true), `one in ${oneIn}`);
+  }
+});
+
+test("a run of slow viewers in a fast audience shows a full origin for 30 s, but not one that repeats itself", () => {
   const { announce } = audience();
-  const crowd = Array.from({ length: 200 }, (_, n) => announce(n, false, { afterMs: 300 }));
-  assert.deepEqual([crowd.indexOf(true), crowd.lastIndexOf(false)], [9, 8]);
-  const later = Array.from({ length: 40 }, (_, n) => announce(200 + n, false, { afterMs: 1000 }));
-  assert.deepEqual(later.slice(10), Array(30).fill(false));
+  for (let n = 0; n < 50; n++) announce(n, false);
+  assert.deepEqual(
+    [50, 50, 50, 51, 51, 52].map((n) => announce(n, true)),
+    [false, false, false, false, false, true],
+  );
+  assert.deepEqual(
+    [29_999, 1].map((afterMs) => announce(0, false, { afterMs })),
+    [true, false],
+  );
+});
+
+test("slow viewers who follow a few fast ones are no such run", () => {
+  const { announce } = audience();
+  assert.ok(!Array.from({ length: 12 }, (_, n) => announce(n, n >= 4)).includes(true));
 });
 
 test("a slow viewer in a site group is told to use its peers, and does not count for the others", () => {

@@ -304,10 +304,11 @@ export class SimPlayer {
   }
 
   /** What an adapter says of any segment. */
-  get #stream(): Pick<Playback, "durationMs" | "partMs" | "topBitrate"> {
+  get #stream(): Pick<Playback, "durationMs" | "partMs" | "topBitrate" | "live"> {
     const { segmentMs, bytesPerSecond } = this.#playlist.ladder;
     const partMs = segmentMs < second ? segmentMs : undefined;
-    return { durationMs: segmentMs, partMs, topBitrate: 8 * (bytesPerSecond[this.#top] as number) };
+    const live = this.#playlist.content.geometry.isBroadcast;
+    return { durationMs: segmentMs, partMs, live, topBitrate: 8 * (bytesPerSecond[this.#top] as number) };
   }
 
   get #top(): number {
@@ -340,7 +341,7 @@ export class SimPlayer {
     this.isListed = true;
     const { facts, took } = this.#history.next(
       host.bandwidth.origin,
-      { dueInMs, lengthBytes, live: content.geometry.isBroadcast, ...this.#stream, targetMs },
+      { dueInMs, lengthBytes, ...this.#stream, targetMs },
       host.now,
     );
     const onDone = (ms: number) => {

@@ -1,4 +1,5 @@
 import { after, before, type TestContext } from "node:test";
+import { withSentAt } from "#sdk/client/media/origin-request-time.ts";
 import type { Line, RivuletRequestInit } from "#sdk/client/playback.ts";
 import type { SegmentSource } from "#sdk/video/players/segment-source.ts";
 
@@ -43,6 +44,13 @@ export class SourceRequest {
     });
     this.#answer(Object.defineProperty(new Response(body, init), "url", { value: url }));
     await settled();
+  }
+
+  /** As the origin's own response, to a request that left at this time. */
+  async answerFromOrigin(sentAt: number, init: ResponseInit = {}): Promise<void> {
+    const answer = this.#answer;
+    this.#answer = (response) => answer(withSentAt(response, sentAt));
+    await this.answer(init);
   }
 
   async send(...parts: readonly Uint8Array[]): Promise<void> {

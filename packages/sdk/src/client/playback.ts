@@ -17,7 +17,7 @@ export interface Playback {
    * due. With this and `durationMs`, slow peers cannot keep the buffer from growing.
    */
   readonly targetMs?: number | undefined;
-  /** The bit rate of the best rendition that the player may choose, at the current playback rate. Default: this segment's. */
+  /** The bit rate of the ladder's highest rendition, at the current playback rate. Default: that of the played one. */
   readonly topBitrate?: number | undefined;
   /** In a live stream: how long the playlist keeps a segment, ms. The page drops it, and leaves its swarms, after that. Default: 30 s. */
   readonly windowMs?: number | undefined;
@@ -102,7 +102,7 @@ export interface RivuletRequestInit extends RequestInit {
 
 /** A bandwidth estimate for this page's network link. */
 export interface Line {
-  /** Throughput from the origin, or from peers where they are faster. */
+  /** Throughput from the origin. Beside an overloaded origin, faster peers raise it. */
   readonly bytesPerSecond: number;
   /** The origin's time to first byte (TTFB), ms. */
   readonly firstByteMs: number;

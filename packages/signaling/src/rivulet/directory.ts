@@ -143,7 +143,6 @@ export class Directory {
       positionInGroup: 0,
     };
     this.#put(content, swarm, member);
-    if (!known && !isPassive) swarm.origin.joined(now);
     if (!wasHere) this.#contentsOf.add(peer, content);
     if (!known || hasNews(known, member)) this.#publish(content, member, now);
     this.#groupByAddress(swarm, member, now);

@@ -2,24 +2,27 @@
 const MIN_BLAMING = 3;
 /** Up to this share, viewers who find the origin slow are limited by their own links. */
 const MAX_BLAMING_SHARE = 3 / 4;
-/** A flash crowd: so many viewers have joined in about this time, and are this share of the audience. */
-const CROWD = { viewers: 8, ms: 6000, share: 1 / 20 };
+/** The latest findings count once they are this many times likelier beside a full origin than in the audience so far. */
+const ALARM = Math.log(1000);
+/** Peers relieve the origin at once, so later findings are good while its cause lasts. */
+const ALARM_MS = 30_000;
 
 /** Tells a full origin from slow links, by how many members of a swarm blame it. */
 export class OriginCensus {
   #others = 0;
   #blaming = 0;
-  /** Decays exponentially. */
-  #newcomers = { count: 0, at: 0 };
+  /** A log-likelihood ratio. */
+  #score = 0;
+  #alarmAt = Number.NEGATIVE_INFINITY;
 
   get size(): number {
     return this.#others + this.#blaming;
   }
 
-  /** A flash crowd fills an origin before earlier viewers, who get most from peers, have measured it again. */
   isFull(now: number): boolean {
-    const isCrowd = this.#newcomersAt(now) >= Math.max(CROWD.viewers, CROWD.share * this.size);
-    return isCrowd || (this.#blaming >= MIN_BLAMING && this.#blaming > MAX_BLAMING_SHARE * this.size);
+    const areEnough = this.#blaming >= MIN_BLAMING;
+    if (areEnough && this.#score >= ALARM) [this.#score, this.#alarmAt] = [0, now];
+    return now < this.#alarmAt + ALARM_MS || (areEnough && this.#blaming > MAX_BLAMING_SHARE * this.size);
   }
 
   count(blamesOrigin: boolean | undefined, change: 1 | -1): void {
@@ -27,12 +30,13 @@ export class OriginCensus {
     else if (blamesOrigin === false) this.#others += change;
   }
 
-  joined(now: number): void {
-    this.#newcomers = { count: this.#newcomersAt(now) + 1, at: now };
-  }
-
-  #newcomersAt(now: number): number {
-    const { count, at } = this.#newcomers;
-    return count * Math.exp(Math.min(0, at - now) / CROWD.ms);
+  /**
+   * A member has a new finding, which is not counted yet. Earlier viewers get most from peers, and are the last to measure that the
+   * origin has become full. So a CUSUM test (Page 1954) looks for a rise in the share of those who blame it.
+   */
+  found(blamesOrigin: boolean): void {
+    const usual = Math.min(MAX_BLAMING_SHARE, (this.#blaming + 1) / (this.size + 2));
+    const odds = blamesOrigin ? MAX_BLAMING_SHARE / usual : (1 - MAX_BLAMING_SHARE) / (1 - usual);
+    this.#score = Math.max(0, this.#score + Math.log(odds));
   }
 }

@@ -194,7 +194,10 @@ export class Swarm {
   }
 
   put(member: Member): void {
+    const finding = findingOf(member);
+    const isNew = finding !== this.#members.get(member.peer)?.blamesOrigin;
     this.remove(member.peer);
+    if (isNew && finding !== undefined) this.origin.found(finding);
     this.#members.set(member.peer, member);
     this.#count(member, 1);
     if (member.gate?.isBarred) return;
@@ -243,8 +246,7 @@ export class Swarm {
     if (member.home === undefined) this.#localSize += change;
     else if (member.isPassive) this.#remotePassive += change;
     if (!member.isPassive) this.addresses.count(member, change);
-    // A site group's shared link says nothing about the origin.
-    if (!member.isPassive && member.siteGroup === undefined) this.origin.count(member.blamesOrigin, change);
+    this.origin.count(findingOf(member), change);
     this.sample.count(member, change);
     const gate = audienceGateOf(member);
     if (!gate) return;
@@ -288,4 +290,9 @@ function ones(bits: number): number {
   const pairs = bits - ((bits >>> 1) & 0x55555555);
   const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
   return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
+}
+
+/** A site group's shared link says nothing about the origin. */
+function findingOf({ isPassive, siteGroup, blamesOrigin }: Member): boolean | undefined {
+  return isPassive || siteGroup !== undefined ? undefined : blamesOrigin;
 }

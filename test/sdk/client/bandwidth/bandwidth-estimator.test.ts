@@ -119,18 +119,41 @@ test("the origin's time to first byte is smoothed over its responses, and peers 
   assert.equal(alone.estimator.estimate?.firstByteMs, 0);
 });
 
-test("faster peers raise the estimate at once, until they have been silent for a minute, or have left", () => {
+test("faster peers count only beside a full origin, and as at most four times its rate", () => {
+  const { estimator, respond, during, peers, rate } = estimating();
+  respond(1000, 100_000);
+  during(1000, 300_000, peers);
+  assert.equal(rate(), 100_000);
+  estimator.headroom.isOriginFull = true;
+  assert.equal(rate(), 400_000);
+});
+
+test("downloads of several players show the whole link, and each can expect what the others leave", () => {
+  const { estimator, rate, wait } = estimating();
+  const segment = { dueInMs: 0, durationMs: 4000, lengthBytes: 400_000 };
+  wait(1000);
+  for (const playlist of ["a", "b", "c"]) {
+    estimator.originLoaded(segment.lengthBytes, { firstByteMs: 0, bodyMs: 1000 });
+    estimator.segmentEnded({ ...segment, playlist });
+  }
+  const link = estimator.origin?.bytesPerSecond ?? 0;
+  assert.ok(link > 1_000_000 && link <= 1_200_000, `${link}`);
+  assert.equal(rate(), Math.round(link - 200_000));
+});
+
+test("beside a full origin, peers raise the estimate at once, until they have been silent for a minute, or have left", () => {
   const { estimator, respond, during, peers, rate, wait } = estimating();
+  estimator.headroom.isOriginFull = true;
   respond(1000, 100_000);
   assert.equal(estimator.estimate?.hasPeers, false);
-  during(1000, 300_000, peers);
-  assert.deepEqual([rate(), estimator.origin?.bytesPerSecond], [450_000, 100_000]);
+  during(1000, 200_000, peers);
+  assert.deepEqual([rate(), estimator.origin?.bytesPerSecond], [300_000, 100_000]);
   wait(60_000);
   assert.equal(rate(), 100_000);
-  during(1000, 300_000, peers);
+  during(1000, 200_000, peers);
   for (const n of [1, 2]) estimator.onEvent({ type: "peer-connected", peer: peerNo(n) });
   estimator.onEvent({ type: "peer-disconnected", peer: peerNo(1), reason: "left" });
-  assert.deepEqual([rate(), estimator.estimate?.hasPeers], [450_000, true]);
+  assert.deepEqual([rate(), estimator.estimate?.hasPeers], [300_000, true]);
   estimator.onEvent({ type: "peer-disconnected", peer: peerNo(2), reason: "left" });
   assert.equal(rate(), 100_000);
 });
@@ -144,7 +167,8 @@ test("slower peers do not lower the estimate", () => {
 
 test("a live viewer's uploads stand in for the peers' rate until that is measured", () => {
   const { estimator, now, respond, during, peers, rate } = estimating();
-  respond(1000, 100_000);
+  estimator.headroom.isOriginFull = true;
+  respond(1000, 200_000);
   during(1000, 400_000, (bytes) => estimator.swarm.uploaded(bytes, 10, now()));
   assert.equal(rate(), 600_000);
   during(1000, 200_000, peers);
@@ -158,19 +182,22 @@ test("the estimate follows a sharp drop within a second", () => {
   assert.equal(rate(), 62_500);
 });
 
-test("what the viewer's own uploads cost the origin lowers only the fallback's rate, until a segment is late", () => {
+test("what the viewer's own uploads cost the origin lowers only the fallback's rate, while that keeps up with playback", () => {
   const { estimator, respond, rate } = estimating();
   const segment = { dueInMs: 0, durationMs: 4000, lengthBytes: 2_000_000 };
+  const whileUploading = (bytesPerSecond: number) => {
+    for (let step = 0; step < 30; step++) {
+      estimator.onEvent({ type: "uploaded", peer: peerNo(1), bytes: 100_000 });
+      respond(400, bytesPerSecond);
+    }
+    estimator.segmentEnded(segment);
+  };
   respond(1000, 3_000_000);
-  for (let step = 0; step < 10; step++) {
-    estimator.onEvent({ type: "uploaded", peer: peerNo(1), bytes: 100_000 });
-    respond(400, 300_000);
-  }
-  estimator.segmentEnded(segment);
+  whileUploading(550_000);
   assert.deepEqual([rate(), estimator.headroom.isLow], [3_000_000, false]);
-  assert.ok((estimator.origin?.bytesPerSecond ?? 0) < 800_000);
-  estimator.segmentEnded(segment, true);
-  assert.deepEqual([rate() < 800_000, estimator.headroom.isLow], [true, true]);
+  assert.ok((estimator.origin?.bytesPerSecond ?? 0) < 600_000);
+  whileUploading(300_000);
+  assert.deepEqual([rate() < 400_000, estimator.headroom.isLow], [true, true]);
 });
 
 test("beside a full origin, peers that cannot be measured again count with their best rate", () => {

@@ -13,7 +13,7 @@ test("a slow viewer does not share until its player has been idle for a minute, 
     },
   };
   const headroom = new Headroom();
-  headroom.measured({ dueInMs: 0, durationMs: 4000, lengthBytes: 400_000 }, 100_000);
+  headroom.measured({ dueInMs: 0, durationMs: 4000, lengthBytes: 400_000 }, 0, 100_000);
   const watch = new HeadroomWatch(headroom, { conditions, debug: { write() {} } } as never);
   const isLowAfter = (seconds: number) => {
     t.mock.timers.tick(seconds * second);

@@ -179,6 +179,8 @@ test("beside a full origin, an LL-HLS viewer on a slow link is listed as soon as
   const [content] = page.presence.swarms.keys();
   const announce = { type: "announce", content, want: 16, complete: false, slowOrigin: true };
   const part = { partMs: 500, durationMs: 500, lengthBytes: 50_000 };
+  let now = 0;
+  t.mock.method(performance, "now", () => (now += 500));
   page.presence.measured({ ...part, dueInMs: 500 }, 300);
   await receive({ type: "peers", content, peers: [], members: 20, originFull: true });
   page.presence.measured({ ...part, dueInMs: 1000 }, 300);

@@ -126,6 +126,23 @@ test("once the connection was measured, its speed decides the reported times", a
   }
 });
 
+test("the origin's own response has its real times, without the wait before it", async (t) => {
+  const source = new FakeSource();
+  source.line = { bytesPerSecond: 1e6, firstByteMs: 0, hasPeers: true };
+  const { clock, attempt } = load(t, {}, source);
+  clock.now += 900;
+  await source.last.answerFromOrigin(clock.now - 50);
+  for (const ms of [200, 300]) {
+    clock.now += ms;
+    await source.last.send(PART);
+  }
+  await source.last.end();
+  assert.deepEqual(
+    [attempt.progress.map(({ time }) => time), attempt.fragment.resourceTimingValues],
+    [[250, 300], undefined],
+  );
+});
+
 test("before the connection was measured, the reported times are the real ones of the whole load", async (t) => {
   const { source, clock, attempt } = load(t);
   clock.now += 100;

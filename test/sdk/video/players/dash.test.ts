@@ -204,31 +204,6 @@ test("a segment has its duration and the player's buffer target, which is anothe
   assert.equal(bufferFacts("top").targetMs, 25_000);
 });
 
-test("the top bit rate is the best that dash.js may choose, by maxBitrate in kbit/s and the element's size", () => {
-  const { player, source, loader } = attached();
-  const ladder = [360, 720, 1080].map((height) => ({ id: `${height}`, height, bandwidth: 4000 * height }));
-  Object.assign(player, {
-    media: { ...mediaAt(0), clientHeight: 300 },
-    getRepresentationsByType: () => ladder,
-  });
-  const topWith = (abr: object) => {
-    Object.assign(player, { getSettings: () => ({ streaming: { abr } }) });
-    const { request, response } = new Attempt(
-      URL,
-      {},
-      fragmentOf({ duration: 2, representation: ladder[1] ?? assert.fail() }),
-    );
-    loader.load(request, response);
-    return source.last.init.playback?.topBitrate;
-  };
-  assert.deepEqual(
-    [-1, 2880, 2879].map((video) => topWith({ maxBitrate: { video } })),
-    [4_320_000, 2_880_000, 1_440_000],
-  );
-  assert.equal(topWith({ limitBitrateByPortal: true }), 1_440_000);
-  assert.equal(topWith({ autoSwitchBitrate: { video: false } }), 2_880_000);
-});
-
 test("a live target is the latency less one segment", () => {
   assert.deepEqual(bufferFacts("top", 10), { durationMs: 2000, targetMs: 8000, windowMs: 40_000 });
 });

@@ -54,6 +54,7 @@ function loading(t: TestContext, dueInMs = 7500) {
 
 test("no progress is reported while the segment may wait for peers", async (t) => {
   const { source, comesAt, seen } = loading(t);
+  source.line = BANDWIDTH;
   await source.last.answer();
   await comesAt(1500, 1000);
   await comesAt(6999, 1000);
@@ -62,12 +63,34 @@ test("no progress is reported while the segment may wait for peers", async (t) =
 
 test("after that the segment is late, and its real times let the player switch down", async (t) => {
   const { source, comesAt, seen } = loading(t);
+  source.line = BANDWIDTH;
   await source.last.answer();
   await comesAt(1500, 1000);
   await comesAt(7000, 500);
   assert.deepEqual(seen(), { loaded: 1500, start: 1000, first: 1500, end: 0 });
   await comesAt(7500, 500);
   assert.deepEqual(seen(), { loaded: 2000, start: 1000, first: 1500, end: 0 });
+});
+
+test("so does a drop in bandwidth, as soon as the rest would be late from the origin too", async (t) => {
+  const { source, comesAt, seen } = loading(t);
+  source.line = BANDWIDTH;
+  await source.last.answer({ headers: { "content-length": "200000" } });
+  await comesAt(1500, 1000);
+  assert.equal(seen().loaded, 0);
+  source.line = { ...BANDWIDTH, bytesPerSecond: 30_000 };
+  await comesAt(2000, 1000);
+  assert.equal(seen().loaded, 2000);
+});
+
+test("the origin's own response has its real progress and times, without the wait before it", async (t) => {
+  const { source, comesAt, endsAt, seen } = loading(t);
+  source.line = { ...BANDWIDTH, hasPeers: true };
+  await source.last.answerFromOrigin(1400);
+  await comesAt(1500, 1000);
+  assert.deepEqual(seen(), { loaded: 1000, start: 1400, first: 1500, end: 0 });
+  await endsAt(4000);
+  assert.deepEqual(seen(), { loaded: 1000, start: 1400, first: 1500, end: 4000 });
 });
 
 test("the progress of a segment that is due now is reported immediately", async (t) => {

@@ -23,7 +23,6 @@ function freshHls({ watches = true } = {}) {
     static DefaultConfig: Record<string, unknown> = { fLoader: undefined, fpsController, loader };
     readonly config: Record<string, unknown>;
     readonly fps: unknown;
-    bandwidthEstimate = 500_000;
     media: unknown = null;
     url: string | null = null;
     levels: { details?: { live: boolean } }[] = [];
@@ -214,14 +213,13 @@ describe("hls.js", () => {
     const player = new (freshHls())(rivuletHls(source));
     const frag = { type: "main", level: 0, sn: 0, start: 6, duration: 4, byteRange: [] };
     const levels = [1e6, 3e6, 8e6].map((averageBitrate) => ({ averageBitrate }));
-    Object.assign(player, { levels, media: mediaAt(0), maxBufferLength: 30, autoLevelEnabled: true });
+    Object.assign(player, { levels, media: mediaAt(0), maxBufferLength: 30 });
     const topWith = (state: object) => Object.assign(player, state).request(frag, source).topBitrate;
     assert.deepEqual(
       [2, 1].map((maxAutoLevel) => topWith({ maxAutoLevel })),
       [8e6, 3e6],
     );
-    assert.equal(topWith({ autoLevelEnabled: false }), 1e6);
-    assert.equal(topWith({ media: { ...mediaAt(0), playbackRate: 2 } }), 2e6);
+    assert.equal(topWith({ media: { ...mediaAt(0), playbackRate: 2 } }), 6e6);
   });
 
   test("a live target is the buffer at the playlist's last change", () => {
@@ -295,16 +293,5 @@ describe("hls.js", () => {
       loader.load({ url: "/1.ts", ...context } as never, { loadPolicy } as never, { onSuccess } as never);
     }
     assert.deepEqual([source.bypassedBytes, onSuccess.mock.callCount()], [[7, 7], 2]);
-  });
-
-  test("among peers the player gets Rivulet's estimate with each segment, and alone it keeps its own", () => {
-    const source = new FakeSource();
-    const player = new (freshHls())(rivuletHls(source));
-    const estimates = [false, true].map((hasPeers) => {
-      source.line = { bytesPerSecond: 1_000_000, firstByteMs: 0, hasPeers };
-      player.emit("hlsFragLoaded");
-      return player.bandwidthEstimate;
-    });
-    assert.deepEqual(estimates, [500_000, 8_000_000]);
   });
 });

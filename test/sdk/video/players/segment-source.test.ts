@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bufferTarget, dueInMs, loadTimes, playedStream } from "#sdk/video/players/segment-source.ts";
-import { fc } from "#test/support/fast-check.ts";
+import { bufferTarget, dueInMs, playedStream } from "#sdk/video/players/segment-source.ts";
 import { mediaAt, withGlobals } from "../../../support/players/segment-fakes.ts";
 
 test("a segment is due when playback reaches it", () => {
@@ -75,28 +74,10 @@ test("fast playback is taken into account, slow playback is not", () => {
   assert.deepEqual([1, 2, 0.5, 0].map(at), [20_000, 10_000, 20_000, 20_000]);
 });
 
-const real = fc
-  .tuple(fc.nat(100_000), fc.nat(20_000), fc.nat(20_000))
-  .map(([start, first, rest]) => ({ start, first: start + first, end: start + first + rest }));
-
-test("a player sees a load take as long as the connection needs for it", async () => {
-  const bandwidth = { bytesPerSecond: 250_000, firstByteMs: 80 };
-  await fc.assert(
-    fc.property(real, fc.integer({ min: 1, max: 10_000_000 }), (times, bytes) => {
-      const { start, first, end } = loadTimes(times, bytes, bandwidth);
-      assert.equal(end, times.end, "it ends when it did");
-      assert.ok(Math.abs((bytes * 1000) / (end - first) - bandwidth.bytesPerSecond) < 1);
-      assert.ok(Math.abs(first - start - bandwidth.firstByteMs) < 1e-6);
-    }),
-  );
-});
-
-test("before the connection was measured a player sees the real times", async () => {
-  await fc.assert(
-    fc.property(real, fc.nat(), (times, bytes) =>
-      assert.deepEqual(loadTimes(times, bytes, undefined), times),
-    ),
-  );
+test("the top bit rate is the ladder's highest, at the playback rate", () => {
+  const renditions = [{ bandwidth: 3e6 }, {}, { bandwidth: 1e6 }];
+  const media = { currentTime: 0, playbackRate: 2 };
+  assert.equal(bufferTarget(media, { duration: 4, goal: 30, renditions }).topBitrate, 6e6);
 });
 
 test("a stream is named by an absolute HTTP URL without its fragment, and by nothing else", (t) => {

@@ -102,6 +102,23 @@ test("once the connection was measured, its speed decides the reported times", a
   }
 });
 
+test("the origin's own response has its real times, without the wait before it", async (t) => {
+  const { player, source, clock } = attached(t);
+  source.line = { bytesPerSecond: 1e6, firstByteMs: 0, hasPeers: true };
+  const { progress } = player.request([URI]);
+  clock.now += 900;
+  await source.last.answerFromOrigin(clock.now - 50);
+  for (const ms of [200, 300]) {
+    clock.now += ms;
+    await source.last.send(PART);
+  }
+  assert.deepEqual(
+    progress.map(({ ms }) => ms),
+    [250, 300],
+  );
+  await source.last.end();
+});
+
 test("a response with an error status is reported with its text and headers, and without progress", async (t) => {
   const { player, source, clock } = attached(t);
   for (const status of [202, 404, 503]) {

@@ -6,13 +6,7 @@ import type shaka from "shaka-player";
 import { rivuletShaka } from "#sdk/video/players/shaka.ts";
 import type { ShakaPlugin, ShakaRequestFilter } from "#sdk/video/players/shaka-api.ts";
 import { forgetSaid } from "#test/support/forget-said.ts";
-import {
-  FakeSource,
-  mediaAt,
-  settled,
-  watchTimers,
-  withGlobals,
-} from "../../../support/players/segment-fakes.ts";
+import { FakeSource, mediaAt, settled, watchTimers } from "../../../support/players/segment-fakes.ts";
 import {
   APPLICATION,
   CODES,
@@ -301,31 +295,6 @@ function bufferFacts(bufferingGoal: number, isLive: boolean) {
 
 test("a segment has its duration and the player's buffer target", () => {
   assert.deepEqual(bufferFacts(20, false), { durationMs: 2000, targetMs: 20_000, windowMs: undefined });
-});
-
-test("the top bit rate is the best that Shaka may choose, by its restrictions and the element's size", (t) => {
-  withGlobals(t, { devicePixelRatio: 2 });
-  const { player, source } = attached();
-  const variants = [360, 720, 1080].map((height) => ({
-    height,
-    bandwidth: 4000 * height,
-    active: height === 360,
-  }));
-  Object.assign(player, { media: { ...mediaAt(0), clientHeight: 300 }, getVariantTracks: () => variants });
-  const segment = referenceAt(0);
-  const topWith = (abr: object) => {
-    const configuration = { streaming: { bufferingGoal: 10 }, abr: { enabled: true, ...abr } };
-    Object.assign(player, { getConfiguration: () => configuration });
-    player.request([URI], { context: { segment } });
-    return source.last.init.playback?.topBitrate;
-  };
-  const limits = [{}, { maxBandwidth: 2_880_000 }, { maxBandwidth: 2_879_999 }, { maxHeight: 720 }];
-  assert.deepEqual(
-    limits.map((restrictions) => topWith({ restrictions })),
-    [4_320_000, 2_880_000, 1_440_000, 2_880_000],
-  );
-  assert.equal(topWith({ restrictToElementSize: true }), 2_880_000);
-  assert.equal(topWith({ enabled: false }), 1_440_000);
 });
 
 test("a live target ends half a segment after the start of the newest, or at the player's goal", () => {

@@ -119,25 +119,6 @@ test("a segment has its duration and the player's buffer target", (t) => {
   assert.deepEqual([durationMs, targetMs, windowMs], [4000, 30_000, undefined]);
 });
 
-test("the top bit rate is the best that Video.js may choose, by the enabled renditions and the element's size", (t) => {
-  const { player, source, request } = playerOf(t, { playlist: { endList: true } });
-  withGlobals(t, { devicePixelRatio: 2 });
-  const ladder = [360, 720, 1080, 2160].map((height) => ({
-    height,
-    bandwidth: 4000 * height,
-    enabled: () => height < 2160,
-  }));
-  const topWith = (settings: object) => {
-    Object.assign(player.tech().vhs, { representations: () => ladder }, settings);
-    request({});
-    return source.last.init.playback?.topBitrate;
-  };
-  assert.deepEqual(
-    [{}, { limitRenditionByPlayerDimensions: true }, { useDevicePixelRatio: true }].map(topWith),
-    [4_320_000, 1_440_000, 2_880_000],
-  );
-});
-
 test("a live target is the buffer at the playlist's last change", (t) => {
   t.mock.method(Date, "now", () => 51_500);
   const playlist = { segments: [{ resolvedUri: "0.ts" }, { resolvedUri: URI }], lastRequest: 50_000 };
@@ -223,6 +204,21 @@ test("VHS gets no progress while a segment may wait for peers, and then Rivulet'
       [steps, 7200, 900],
     );
   }
+});
+
+test("the origin's own response has its real progress and bandwidth, without the wait before it", async (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  const { source, request } = playerOf(t, { startOfSegment: 30 });
+  source.line = LINE;
+  const xhr = request();
+  const onProgress = t.mock.fn();
+  xhr.addEventListener("progress", onProgress);
+  now = 3000;
+  await source.last.answerFromOrigin(1000);
+  await source.last.send(new Uint8Array(900));
+  await source.last.end();
+  assert.deepEqual([onProgress.mock.callCount(), xhr.bandwidth], [1, 3600]);
 });
 
 test("in a page without an engine, VHS gets progress from the first byte", async (t) => {

@@ -1,15 +1,21 @@
-import { second } from "../../base/time.ts";
+import { minute, second } from "../../base/time.ts";
 import { isVideoSegment, type Playback } from "../playback.ts";
-import { MIN_SAMPLE_MS } from "./sending-rate.ts";
+import { type PlayedRates, Players } from "./played-rates.ts";
 
+/** A peer needs a multiple of the played bit rate. A live buffer is short, and has to outlast a link that drops during a wait for peers. */
+const LIVE_RATIO = 2.2;
+const VOD_RATIO = 1.35;
 /**
- * Multiples of the best rendition's bit rate: to become a peer, and to stay one. Players switch up at about 1.4. The rest is for a
- * link that drops while a segment waits for peers.
+ * Scripts, uploads and a player that may switch up need this much beside the video, unless that takes only a small part of the link.
+ * Half will do beside the ladder's highest rendition. 3.2 Mbit/s.
  */
-const JOIN_RATIO = 2.2;
-const STAY_RATIO = 2;
-/** A shorter segment, as at a high playback rate, counts as this long: no measurement could show those ratios for it. */
-const MIN_DURATION_MS = 3 * MIN_SAMPLE_MS;
+const SPARE_BYTES_PER_SECOND = 400_000;
+const AMPLE_RATIO = 4.5;
+/** A peer stays one down to this share of all that. */
+const STAY_SHARE = 0.9;
+/** While the measured rate grows by this factor, or once it is this old, the player may not have the true one. */
+const RISING = 1.15;
+const STALE_MS = 1 * minute;
 /** Beside a full origin, peers have to be this many times as fast as it is. Otherwise the link limits both. */
 const PEERS_RATIO = 1.5;
 /** After so many segments they get another try. */
@@ -24,8 +30,9 @@ export type MeasuredSegment = Playback & { readonly lengthBytes: number };
 type PeerRates = Readonly<Record<"measured" | "expected", number>>;
 
 /**
- * Decides whether a viewer has bandwidth to spare. Below its best rendition, ABR uses all that there is, so waits, scripts and
- * uploads would cost it stalls. Such a viewer plays as it would without Rivulet, which also measures its link with each segment.
+ * Decides whether a viewer has bandwidth to spare beside what its players play. Otherwise waits, scripts and uploads would cost it
+ * stalls. Such a viewer plays as it would without Rivulet, which also measures its link with each segment. So does one whose
+ * player may still switch up, until it has the true rate.
  *
  * A slow link and a full origin look alike to one viewer. The signaling server tells them apart by the whole audience.
  */
@@ -34,40 +41,60 @@ export class Headroom {
   declare blamesOrigin: boolean | undefined;
   /** From the server's latest response. */
   declare isOriginFull: boolean | undefined;
-  #isOriginFast: boolean | undefined;
-  #arePeersFast = false;
+  /** As of the latest segment. */
+  declare rates: PlayedRates | undefined;
+  readonly #players = new Players();
+  #hasRoom: boolean | undefined;
+  #origin = 0;
+  /** How much was played since that rate was measured. */
+  #ageMs = 0;
   /** The link has at some time carried more than the origin sends now. */
   #isLinkProven = false;
   /** While peers were no faster than the origin: the segments until they get another try. */
   #untilRetry = 0;
-  #hasBufferToTry = false;
+  #mayTry = false;
   /** The origin has been slower than the rendition that was played, so a player without peers stalls too. */
   #wasOriginBehind = false;
   /** Since the origin has become slow. */
   #slowSegments = 0;
 
   get isLow(): boolean {
-    const triesPeers =
-      this.isOriginFull && this.blamesOrigin && (this.#hasBufferToTry || this.#wasOriginBehind);
-    return this.#isOriginFast === false && !this.#arePeersFast && !triesPeers;
+    return this.#hasRoom === false && !(this.isOriginFull && this.#mayTry);
   }
 
   /** `origin`: bytes per second. True if an announce is due: after a change, and with exponential backoff while it blames the origin. */
-  measured(segment: MeasuredSegment, origin: number, peers?: PeerRates): boolean {
-    const { lengthBytes, durationMs, topBitrate, partMs, dueInMs } = segment;
+  measured(segment: MeasuredSegment, now: number, origin: number, peers?: PeerRates): boolean {
+    const { lengthBytes, durationMs, partMs, dueInMs, live } = segment;
     if (!durationMs || !isVideoSegment(segment)) return false;
     const { isLow, blamesOrigin } = this;
-    const current = (lengthBytes * second) / durationMs;
-    const played = (topBitrate ? topBitrate / 8 : current) * Math.min(1, durationMs / MIN_DURATION_MS);
-    this.#hasBufferToTry = partMs === undefined || dueInMs >= MIN_TRY_BUFFER_MS;
-    this.#wasOriginBehind ||= origin < current;
-    this.#isOriginFast = origin >= played * (this.#isOriginFast ? STAY_RATIO : JOIN_RATIO);
-    this.#arePeersFast = (peers?.expected ?? 0) >= played * (isLow ? JOIN_RATIO : STAY_RATIO);
+    this.rates = this.#players.loaded(segment, durationMs, now);
+    const { played, top } = this.rates;
+    const share = this.#hasRoom ? STAY_SHARE : 1;
+    const needFor = (rate: number, spare: number) =>
+      Math.max((live ? LIVE_RATIO : VOD_RATIO) * rate, rate + spare);
+    const need = Math.min(
+      AMPLE_RATIO * played,
+      needFor(played, SPARE_BYTES_PER_SECOND),
+      needFor(top, SPARE_BYTES_PER_SECOND / 2),
+    );
+    const isRising = this.#hasRoom === false && origin > RISING * this.#origin;
+    this.#ageMs = origin === this.#origin ? this.#ageMs + durationMs : 0;
+    this.#origin = origin;
+    // A faster link would change no player's choice.
+    const aboveLadder = share * LIVE_RATIO * top;
+    const isOriginFast = origin >= Math.min(aboveLadder, share * need);
+    const arePeersFast = (peers?.expected ?? 0) >= aboveLadder;
+    const isSettled = !isRising && this.#ageMs <= STALE_MS;
+    this.#hasRoom = origin >= aboveLadder || (isSettled && (isOriginFast || arePeersFast));
+
     const isTried = peers !== undefined && !isLow;
-    this.#isLinkProven ||=
-      this.#isOriginFast || this.#arePeersFast || (isTried && peers.measured > PEERS_RATIO * origin);
+    this.#isLinkProven ||= this.#hasRoom || (isTried && peers.measured > PEERS_RATIO * origin);
     this.#untilRetry = isTried ? RETRY_SEGMENTS : this.#untilRetry - 1;
-    this.blamesOrigin = !this.#isOriginFast && (this.#isLinkProven || this.#untilRetry <= 0);
+    this.#wasOriginBehind ||= origin * durationMs < lengthBytes * second;
+    const mayBeOrigin = this.#isLinkProven || this.#untilRetry <= 0;
+    const hasBuffer = partMs === undefined || dueInMs >= MIN_TRY_BUFFER_MS;
+    this.#mayTry = mayBeOrigin && (hasBuffer || this.#wasOriginBehind);
+    this.blamesOrigin = !isOriginFast && mayBeOrigin;
     this.#slowSegments = this.blamesOrigin ? this.#slowSegments + 1 : 0;
     return this.blamesOrigin !== blamesOrigin || Number.isInteger(Math.log2(this.#slowSegments));
   }

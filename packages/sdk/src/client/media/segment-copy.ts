@@ -1,6 +1,7 @@
 import { concatBytes, MIB } from "../../base/bytes.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import type { RivuletRequestInit, SegmentDetails, SegmentTiming } from "../playback.ts";
+import { withSentAt } from "./origin-request-time.ts";
 
 export type OnCopy = (bytes: Uint8Array, details: SegmentDetails) => unknown;
 /** Counts a response that is not copied. */
@@ -88,5 +89,5 @@ export async function fetchAndCopy(url: string, init: SegmentInit, holder: Segme
       .body?.pipeTo(new WritableStream({ write: add, close }))
       .catch(() => undefined);
   }
-  return response;
+  return withSentAt(response, requestedAt);
 }

@@ -3,6 +3,7 @@ import { marked } from "../../platform/origin/mark.ts";
 import { isSegment, type PlainGet } from "../http.ts";
 import type { SegmentDetails } from "../playback.ts";
 import { respond } from "../response.ts";
+import { withSentAt } from "./origin-request-time.ts";
 import { segmentCopy } from "./segment-copy.ts";
 
 /** Takes the segments that came from the origin without the engine; see `Rivulet.keep` and `Rivulet.bypassed`. */
@@ -50,5 +51,5 @@ export async function teeSegment(
     controller.close();
   };
   const copied = new ReadableStream({ pull, cancel: (reason) => reader.cancel(reason) });
-  return respond(copied, response, response);
+  return withSentAt(respond(copied, response, response), requestedAt);
 }

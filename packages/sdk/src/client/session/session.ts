@@ -186,7 +186,7 @@ export class Session implements PluginSession {
     const { playback, timing, bytes } = segment;
     this.#played(playback?.playlist, segment.url);
     if (timing && !segment.hashed) {
-      this.#estimator.originLoaded(bytes.byteLength, timing);
+      this.#estimator.originLoaded(bytes.byteLength, timing, segment.ageMs);
       if (playback) this.#estimator.segmentEnded({ ...playback, lengthBytes: bytes.byteLength });
     }
     await this.segments.keep(segment);
@@ -206,7 +206,7 @@ export class Session implements PluginSession {
   /** The bandwidth estimate; a default while all bytes have come from the store. */
   get bandwidth(): Line | undefined {
     const { estimate } = this.#estimator;
-    if (estimate && this.#isDirect) return { ...estimate, hasPeers: false, isDirect: true };
+    if (estimate && this.#isDirect) return { ...estimate, isDirect: true };
     return estimate ?? (this.parts.account.totals.storeBytes ? DEFAULT_BANDWIDTH : undefined);
   }
 

@@ -2,6 +2,7 @@ import { attempt } from "../../base/attempt.ts";
 import { Emitter } from "../../base/emitter.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { minute, second } from "../../base/time.ts";
+import { BusyTime } from "../../client/bandwidth/busy-time.ts";
 import { Headroom, type MeasuredSegment } from "../../client/bandwidth/headroom.ts";
 import { SendingRate } from "../../client/bandwidth/sending-rate.ts";
 import { mayStore } from "../../client/may-store.ts";
@@ -98,6 +99,7 @@ export class Presence extends Emitter<PresenceEvents> {
   /** Also those that were left, since a refusal may arrive after that. */
   readonly #fileSwarms = new Set<ContentId>();
   readonly #originRate = new SendingRate();
+  readonly #busy = new BusyTime();
   #unwatch: (() => void) | undefined;
   #refusesFiles = false;
   #socket: WebSocket | undefined;
@@ -222,11 +224,12 @@ export class Presence extends Emitter<PresenceEvents> {
   /** A player has loaded a segment from the origin. */
   measured(segment: MeasuredSegment, bodyMs: number): void {
     if (!isVideoSegment(segment)) return;
-    this.#originRate.add(segment.lengthBytes, bodyMs);
+    const now = performance.now();
+    this.#originRate.add(segment.lengthBytes, this.#busy.add(bodyMs, now));
     this.#originRate.endSample();
     const origin = this.#originRate.bytesPerSecond;
     const { isLow } = this.headroom;
-    const isAnnounceDue = origin > 0 && this.headroom.measured(segment, origin);
+    const isAnnounceDue = origin > 0 && this.headroom.measured(segment, now, origin);
     if (isAnnounceDue || isLow !== this.headroom.isLow) this.#applyHeadroom();
   }
 

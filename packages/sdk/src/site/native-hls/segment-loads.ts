@@ -1,4 +1,5 @@
 import { second } from "../../base/time.ts";
+import { sentAtOf } from "../../client/media/origin-request-time.ts";
 import type { Line, Playback, RivuletRequestInit } from "../../client/playback.ts";
 import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
 import { listen, throwIfAborted } from "../../platform/abort.ts";
@@ -84,7 +85,7 @@ export class SegmentLoads {
       const blob = await abortable(response.blob(), signal);
       const { line } = this.#rivulet;
       // A segment that was prefetched or stored would suggest an infinite bandwidth.
-      if (this.#stream.isAdaptive && line)
+      if (this.#stream.isAdaptive && line && sentAtOf(response) === undefined)
         await sleep(
           Math.min((blob.size * second) / line.bytesPerSecond, dueInMs / 2) - (performance.now() - since),
         );

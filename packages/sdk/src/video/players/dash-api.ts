@@ -1,5 +1,4 @@
 import type { PlayingMedia } from "./segment-source.ts";
-import type { Rendition } from "./top-bitrate.ts";
 
 /** What Rivulet uses of a dash.js `MediaPlayer`. */
 export interface DashPlayer {
@@ -15,7 +14,7 @@ export interface DashPlayer {
   isDynamic?(): boolean;
   getSettings?(): { readonly streaming?: DashStreamingSettings };
   /** The lowest first. */
-  getRepresentationsByType?(type: string): readonly (Rendition & { readonly id: string })[];
+  getRepresentationsByType?(type: string): readonly { readonly id: string; readonly bandwidth?: number }[];
   /** How far the playhead is behind the camera, s. */
   getCurrentLiveLatency?(): number;
   getDvrWindow?(): { readonly size: number };
@@ -26,12 +25,6 @@ export interface DashPlayer {
 
 interface DashStreamingSettings {
   readonly buffer?: DashBufferSettings;
-  readonly abr?: {
-    readonly autoSwitchBitrate?: { readonly video?: boolean };
-    /** In kbit/s; -1 for no limit. */
-    readonly maxBitrate?: { readonly video?: number };
-    readonly limitBitrateByPortal?: boolean;
-  };
   /** The longest time between two reports of progress, ms; -1 for no limit. */
   readonly fragmentRequestProgressTimeout?: number;
 }

@@ -3,7 +3,7 @@ import type { RivuletRequestInit } from "../../client/playback.ts";
 import { reportListenerError } from "../../platform/console.ts";
 import type { DashProgress, DashRequest, DashResponse } from "./dash-api.ts";
 import type { GuardedSource } from "./guarded-source.ts";
-import { loadTimes } from "./segment-source.ts";
+import { LoadClock } from "./load-clock.ts";
 
 interface DashLoadOptions {
   readonly source: GuardedSource;
@@ -26,10 +26,10 @@ export class DashSegmentLoad {
   readonly #options: DashLoadOptions;
   readonly #cancel = new AbortController();
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
-  readonly #startedAt = performance.now();
+  readonly #clock: LoadClock;
   /** 0 before the first byte. */
   #firstByteAt = 0;
-  #stepAt = this.#startedAt;
+  #stepAt = 0;
   #loadedBytes = 0;
   #reportedBytes = 0;
   #totalBytes = 0;
@@ -37,7 +37,8 @@ export class DashSegmentLoad {
 
   constructor(options: DashLoadOptions) {
     this.#options = options;
-    const { request } = options;
+    const { source, init, request } = options;
+    this.#clock = new LoadClock(source, init);
     this.request = request;
     request.customData.abort = () => this.abort();
     if (request.timeout > 0) this.#timer = setTimeout(() => this.#timeOut(), request.timeout);
@@ -62,6 +63,8 @@ export class DashSegmentLoad {
   async #run(): Promise<void> {
     const { source, init, request, response: result } = this.#options;
     const response = await source.fetch(request.url, { ...init, signal: this.#cancel.signal });
+    this.#clock.responded(response);
+    this.#stepAt = this.#clock.start;
     this.#totalBytes = lengthOf(response);
     const parts: Uint8Array[] = [];
     for await (const part of bodyOf(response)) {
@@ -94,7 +97,7 @@ export class DashSegmentLoad {
     const now = performance.now();
     const bytes = this.#loadedBytes - this.#reportedBytes;
     const real = { start: this.#stepAt, first: Math.max(this.#stepAt, this.#firstByteAt), end: now };
-    const { start, first, end } = loadTimes(real, bytes, this.#options.source.line);
+    const { start, first, end } = this.#clock.times(real, bytes);
     const progress = this.#progress(end - (this.#reportedBytes === 0 ? start : first));
     this.#stepAt = now;
     this.#reportedBytes = this.#loadedBytes;
@@ -139,10 +142,10 @@ export class DashSegmentLoad {
    * Timing belong to one of Rivulet's requests for a part of the file.
    */
   #correctTimes(endedAt: number): void {
-    const { source, response } = this.#options;
-    const bandwidth = source.line;
-    const real = { start: this.#startedAt, first: this.#firstByteAt || endedAt, end: endedAt };
-    const { start, first, end } = loadTimes(real, this.#loadedBytes, bandwidth);
+    const { response } = this.#options;
+    const bandwidth = this.#clock.line;
+    const real = { start: this.#clock.start, first: this.#firstByteAt || endedAt, end: endedAt };
+    const { start, first, end } = this.#clock.times(real, this.#loadedBytes);
     const timing = {
       startTime: start,
       responseStart: first,

@@ -2,10 +2,9 @@ import type { FragmentLoaderContext, LoaderCallbacks, LoaderConfiguration, Loade
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
 import type { SegmentInit, StartCopy } from "../../client/media/segment-copy.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
-import { segmentLateMs } from "../../engine/transfer/segment-deadline.ts";
 import { reportListenerError } from "../../platform/console.ts";
 import type { GuardedSource } from "./guarded-source.ts";
-import { loadTimes } from "./segment-source.ts";
+import { LoadClock } from "./load-clock.ts";
 import { setResponse } from "./xhr-response.ts";
 
 export interface HlsLoadOptions {
@@ -38,9 +37,7 @@ export class HlsSegmentLoad {
   context: FragmentLoaderContext | null;
   readonly #options: HlsLoadOptions;
   readonly #cancel = new AbortController();
-  readonly #startedAt = performance.now();
-  /** The player gets no progress before this time: waiting for peers is no sign of a slow connection. */
-  readonly #progressAt: number;
+  readonly #clock: LoadClock;
   #timer: ReturnType<typeof setTimeout>;
   /** For a timeout that the page's `xhrSetup` has set. */
   readonly #xhrTimer: ReturnType<typeof setTimeout> | undefined;
@@ -54,14 +51,14 @@ export class HlsSegmentLoad {
 
   constructor(options: HlsLoadOptions) {
     this.#options = options;
-    const { stats, context, config, init, xhr, signal } = options;
+    const { source, stats, context, config, init, xhr, signal } = options;
     this.stats = stats;
     this.context = context;
-    this.#progressAt = this.#startedAt + segmentLateMs(init.playback ?? { dueInMs: 0 });
+    this.#clock = new LoadClock(source, init);
     const { maxTimeToFirstByteMs, maxLoadTimeMs } = config.loadPolicy;
     const firstByteMs = Number.isFinite(maxTimeToFirstByteMs) && maxTimeToFirstByteMs;
     this.#timer = setTimeout(() => this.#stop("onTimeout"), firstByteMs || maxLoadTimeMs);
-    stats.loading.start = this.#startedAt;
+    stats.loading.start = this.#clock.start;
     if (xhr) xhr.responseType = "arraybuffer";
     if (xhr?.timeout) this.#xhrTimer = setTimeout(() => this.#endForPage(), xhr.timeout);
     signal?.addEventListener("abort", () => this.#endForPage());
@@ -115,6 +112,8 @@ export class HlsSegmentLoad {
     const response = await source.fetch(url, request);
     if (this.#isOver) return;
     this.#response = response;
+    this.#clock.responded(response);
+    this.stats.loading.start = this.#clock.start;
     const { ok, status: code, statusText: text } = response;
     if (!ok && !xhr) {
       this.#end();
@@ -169,10 +168,10 @@ export class HlsSegmentLoad {
     if (this.#firstByteAt === 0) {
       this.#firstByteAt = now;
       clearTimeout(this.#timer);
-      const leftMs = this.#options.config.loadPolicy.maxLoadTimeMs - (now - this.#startedAt);
+      const leftMs = this.#options.config.loadPolicy.maxLoadTimeMs - (now - this.#clock.start);
       this.#timer = setTimeout(() => this.#stop("onTimeout"), Math.max(0, leftMs));
     }
-    if (now < this.#progressAt && this.#options.source.line?.hasPeers !== false) return;
+    if (!this.stats.loaded && !this.#clock.showsProgress(this.stats.total - this.#loadedBytes)) return;
     this.stats.loaded = this.#loadedBytes;
     this.stats.loading.first = this.#firstByteAt;
   }
@@ -233,8 +232,8 @@ export class HlsSegmentLoad {
   #end(): void {
     this.#close();
     const end = performance.now();
-    const real = { start: this.#startedAt, first: this.#firstByteAt || end, end };
-    const times = loadTimes(real, this.#loadedBytes, this.#options.source.line);
+    const real = { start: this.#clock.start, first: this.#firstByteAt || end, end };
+    const times = this.#clock.times(real, this.#loadedBytes);
     Object.assign(this.stats.loading, times);
     this.stats.bwEstimate = (8000 * this.#loadedBytes) / Math.max(1, end - times.first);
     this.stats.loaded = this.stats.total = this.#loadedBytes;

@@ -87,7 +87,7 @@ function placeOf(player: Hls, { frag, part }: FragmentLoaderContext): PlayedStre
       age: details.age,
       window: details.totalduration,
     },
-    topBitrate: levels[player.autoLevelEnabled ? player.maxAutoLevel : level]?.averageBitrate,
+    renditions: [{ bandwidth: levels[player.maxAutoLevel]?.averageBitrate }],
   };
   return { group: `${type} ${cc}`, segments, ...(media && bufferTarget(media, buffering)) };
 }

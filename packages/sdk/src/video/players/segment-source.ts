@@ -46,7 +46,6 @@ export interface PlayingMedia extends Partial<Pick<HTMLMediaElement, "paused" | 
   readonly currentTime: number;
   readonly playbackRate: number;
   readonly buffered: Pick<TimeRanges, "length" | "start" | "end">;
-  readonly clientHeight?: number;
 }
 
 /** A part of the timeline, s. */
@@ -103,14 +102,15 @@ interface Buffering {
   /** How far ahead of the playhead the player wants to load. */
   readonly goal: number;
   readonly live?: LivePlaylist | false | undefined;
-  /** See `Playback.topBitrate`; at normal speed. */
-  readonly topBitrate?: number | undefined;
+  /** The ladder, in bits per second at normal speed. */
+  readonly renditions?: readonly { readonly bandwidth?: number | undefined }[] | undefined;
 }
 
 export function bufferTarget(
   media: Omit<PlayingMedia, "buffered">,
-  { duration, goal, live, topBitrate }: Buffering,
+  { duration, goal, live, renditions = [] }: Buffering,
 ): PlayedStream {
+  const topBitrate = Math.max(0, ...renditions.map(({ bandwidth = 0 }) => bandwidth));
   // A live target is the buffer when the newest segment appeared. Taken later, it would fall as the requests lag, and let them lag more.
   const latency = live ? live.newestStart - media.currentTime : 0;
   const limit = live ? latency + Math.min(live.age ?? 0, duration) : MAX_VOD_GOAL;
@@ -125,24 +125,4 @@ export function bufferTarget(
 
 function rangesOf(ranges: PlayingMedia["buffered"]): MediaRange[] {
   return Array.from({ length: ranges.length }, (_, i) => ({ start: ranges.start(i), end: ranges.end(i) }));
-}
-
-/** When a load began, when its first byte came, and when it ended, ms by `performance.now()`. */
-interface LoadTimes {
-  readonly start: number;
-  readonly first: number;
-  readonly end: number;
-}
-
-/**
- * The times that a player's bandwidth estimate should see: how long the connection takes for this many bytes. By its
- * real times a stored segment would suggest an infinite bandwidth, and one that waited for peers a bad connection. The
- * real times are used until the connection was measured, and for a body that was slower without any peer.
- */
-export function loadTimes(real: LoadTimes, bytes: number, bandwidth: Line | undefined): LoadTimes {
-  if (!bandwidth || bandwidth.isDirect) return real;
-  const { end } = real;
-  const estimated = end - (bytes * second) / bandwidth.bytesPerSecond;
-  const first = bandwidth.hasPeers === false ? Math.min(real.first, estimated) : estimated;
-  return { start: first - bandwidth.firstByteMs, first, end };
 }

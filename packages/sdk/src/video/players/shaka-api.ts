@@ -15,11 +15,6 @@ export interface ShakaPlayer {
   seekRange?(): MediaRange;
   getConfiguration?(): {
     readonly streaming: { readonly bufferingGoal: number; readonly lowLatencyMode?: boolean };
-    readonly abr?: {
-      readonly enabled: boolean;
-      readonly restrictToElementSize?: boolean;
-      readonly restrictions?: { readonly maxHeight: number; readonly maxBandwidth: number };
-    };
   };
   isBuffering?(): boolean;
   getVariantTracks?(): readonly ShakaVariant[];
@@ -28,7 +23,6 @@ export interface ShakaPlayer {
 }
 
 export interface ShakaVariant {
-  readonly height?: number | null;
   /** It is being loaded. */
   readonly active: boolean;
   /** Bits per second. */

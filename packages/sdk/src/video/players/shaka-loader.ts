@@ -2,7 +2,7 @@ import { makeProxySafe } from "../../base/proxy-safe.ts";
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import type { GuardedSource } from "./guarded-source.ts";
-import { loadTimes } from "./segment-source.ts";
+import { LoadClock } from "./load-clock.ts";
 import type { ShakaLibrary, ShakaOperation, ShakaPlugin, ShakaRequest, ShakaResponse } from "./shaka-api.ts";
 
 interface ShakaLoadOptions {
@@ -28,13 +28,14 @@ export class ShakaSegmentLoad implements ShakaOperation {
   readonly promise: Promise<ShakaResponse>;
   readonly #options: ShakaLoadOptions;
   readonly #cancel = new AbortController();
+  readonly #clock: LoadClock;
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
   /** Settles `promise`. Undefined when the load has ended. */
   #settle: ((response: Promise<ShakaResponse> | ShakaResponse) => void) | undefined;
   #handedTo: ShakaOperation | undefined;
   /** The player has received a part of the segment. */
   #isStreamed = false;
-  #stepAt = performance.now();
+  #stepAt = 0;
   #stepBytes = 0;
   #isFirstStep = true;
   /** The reported steps together. */
@@ -42,7 +43,8 @@ export class ShakaSegmentLoad implements ShakaOperation {
 
   constructor(options: ShakaLoadOptions) {
     this.#options = options;
-    const { request, requestType } = options;
+    const { source, init, request, requestType } = options;
+    this.#clock = new LoadClock(source, init);
     const { timeout } = request.retryParameters;
     if (timeout) this.#timer = setTimeout(() => this.#stop(this.#error("TIMEOUT", requestType)), timeout);
     this.promise = new Promise((resolve) => {
@@ -50,7 +52,7 @@ export class ShakaSegmentLoad implements ShakaOperation {
       this.#run().then(
         (response) => response && this.#end(response),
         (cause: unknown) => {
-          if (!this.#isOver() && !this.#isStreamed) options.source.report(cause);
+          if (!this.#isOver() && !this.#isStreamed) source.report(cause);
           this.fallBack(cause);
         },
       );
@@ -86,6 +88,8 @@ export class ShakaSegmentLoad implements ShakaOperation {
     const { source, uri, init, request, requestType, headersReceived } = this.#options;
     const response = await source.fetch(uri, { ...init, signal: this.#cancel.signal });
     if (this.#isOver()) return undefined;
+    this.#clock.responded(response);
+    this.#stepAt = this.#clock.start;
     const headers = Object.fromEntries(response.headers);
     headersReceived(headers);
     const succeeded = isSuccess(response.status);
@@ -134,7 +138,7 @@ export class ShakaSegmentLoad implements ShakaOperation {
     const now = performance.now();
     const bytes = this.#stepBytes;
     const real = { start: this.#stepAt, first: this.#isFirstStep ? now : this.#stepAt, end: now };
-    const { start, first, end } = loadTimes(real, bytes, this.#options.source.line);
+    const { start, first, end } = this.#clock.times(real, bytes);
     const ms = end - (this.#isFirstStep ? start : first);
     this.#isFirstStep = false;
     this.#timeMs += ms;

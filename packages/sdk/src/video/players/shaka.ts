@@ -26,7 +26,6 @@ import type {
 import { ShakaBypasses } from "./shaka-bypasses.ts";
 import { ShakaSegmentLoad } from "./shaka-loader.ts";
 import { ShakaQuality } from "./shaka-quality.ts";
-import { topBitrateOf } from "./top-bitrate.ts";
 
 export type { SegmentSource, ShakaLibrary, ShakaPlayer };
 
@@ -255,7 +254,7 @@ function targetOf(player: ShakaPlayer, { segment, stream }: ShakaContext = {}): 
   if (!segment || !media || goal === undefined) return {};
   const [start, end] = [segment.getStartTime(), segment.getEndTime()];
   const range = streamOf(player).live && player.seekRange?.();
-  const buffering = { duration: end - start, goal, topBitrate: topBitrate(player) };
+  const buffering = { duration: end - start, goal, renditions: player.getVariantTracks?.() };
   if (!range) return bufferTarget(media, buffering);
   const index = stream?.segmentIndex;
   let newestStart = start;
@@ -269,17 +268,6 @@ function targetOf(player: ShakaPlayer, { segment, stream }: ShakaContext = {}): 
     // Shaka extends its index by a timer, on average half a segment late.
     live: { newestStart: newestStart + (end - start) / 2, window: end - range.start },
   });
-}
-
-function topBitrate(player: ShakaPlayer): number {
-  const { enabled, restrictions, restrictToElementSize } = player.getConfiguration?.().abr ?? {};
-  const { maxHeight = Number.POSITIVE_INFINITY, maxBandwidth = Number.POSITIVE_INFINITY } =
-    restrictions ?? {};
-  const allowed = (player.getVariantTracks?.() ?? []).filter(({ active, bandwidth, height }) =>
-    enabled ? bandwidth <= maxBandwidth && (height ?? 0) <= maxHeight : active,
-  );
-  const { clientHeight = 0 } = player.getMediaElement() ?? {};
-  return topBitrateOf(allowed, restrictToElementSize && clientHeight * devicePixelRatio);
 }
 
 /** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */

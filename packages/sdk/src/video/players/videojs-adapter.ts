@@ -6,7 +6,6 @@ import { type CurrentSource, type GuardedSource, guardedSource } from "./guarded
 import { hiddenField } from "./hidden-field.ts";
 import { leftToPlayer, type SegmentRequest, sharedRequest } from "./segment-request.ts";
 import { bufferTarget, dueInMs, type PlayedStream, playedStream } from "./segment-source.ts";
-import { topBitrateOf } from "./top-bitrate.ts";
 import type {
   Vhs,
   VhsRequestOptions,
@@ -145,16 +144,7 @@ function targetOf(tech: VideojsTech, segment: VhsSegment, goal: number): PlayedS
     age: playlist.lastRequest && (Date.now() - playlist.lastRequest) / second,
     window: count * segmentDuration,
   };
-  return bufferTarget(tech.el(), { duration, goal, live, topBitrate: topBitrate(tech) });
-}
-
-function topBitrate(tech: VideojsTech): number {
-  const { representations, limitRenditionByPlayerDimensions, useDevicePixelRatio } = tech.vhs ?? {};
-  const { clientHeight = 0 } = tech.el();
-  return topBitrateOf(
-    representations?.().filter((one) => one.enabled()) ?? [],
-    limitRenditionByPlayerDimensions && clientHeight * (useDevicePixelRatio ? devicePixelRatio : 1),
-  );
+  return bufferTarget(tech.el(), { duration, goal, live, renditions: tech.vhs?.representations?.() });
 }
 
 /** Who loads a segment is decided when its request is sent: by then all of the page's hooks have changed it. */

@@ -1,5 +1,4 @@
 import type { PlayingMedia } from "./segment-source.ts";
-import type { Rendition } from "./top-bitrate.ts";
 
 /** The parts of a Video.js player that are used here. */
 export interface VideojsPlayer {
@@ -43,10 +42,7 @@ export interface Vhs {
   /** Runs the page's hooks, then sends the request. */
   xhr: (options: VhsRequestOptions, callback: (error: unknown, request: VhsRequest) => void) => VhsRequest;
   on?(type: "dispose", listener: () => void): void;
-  /** A quality menu disables all but the chosen one. */
-  readonly representations?: () => readonly (Rendition & { enabled(): boolean })[];
-  readonly limitRenditionByPlayerDimensions?: boolean;
-  readonly useDevicePixelRatio?: boolean;
+  readonly representations?: () => readonly { readonly bandwidth?: number }[];
   readonly source_?: { readonly src?: unknown };
   readonly playlistController_?: VhsController;
   /** Its name in Video.js 7. */

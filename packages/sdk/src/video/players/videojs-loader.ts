@@ -1,8 +1,8 @@
 import { second } from "../../base/time.ts";
 import { bodyOf, lengthOf, ownCopy } from "../../client/http.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
-import { segmentLateMs } from "../../engine/transfer/segment-deadline.ts";
-import { loadTimes, type SegmentSource } from "./segment-source.ts";
+import { LoadClock } from "./load-clock.ts";
+import type { SegmentSource } from "./segment-source.ts";
 import type { VhsRequest } from "./videojs-api.ts";
 import { DONE, setMembers, setResponse } from "./xhr-response.ts";
 
@@ -33,9 +33,7 @@ const ABORTED: Partial<XMLHttpRequest> = {
 export class VideojsSegmentLoad {
   readonly #options: VideojsLoadOptions;
   readonly #cancel = new AbortController();
-  readonly #startedAt = performance.now();
-  /** The player gets no progress before this time: waiting for peers is no sign of a slow connection. */
-  #progressAt: number;
+  readonly #clock: LoadClock;
   /** For a timeout that a hook has set on the request itself. */
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
   #firstByteAt: number | undefined;
@@ -44,7 +42,7 @@ export class VideojsSegmentLoad {
 
   constructor(options: VideojsLoadOptions) {
     this.#options = options;
-    this.#progressAt = this.#startedAt + segmentLateMs(options.init.playback ?? { dueInMs: 0 });
+    this.#clock = new LoadClock(options.source, options.init);
     const { timeout } = options.xhr;
     if (timeout) this.#timer = setTimeout(() => this.#timeOut(), timeout);
     this.#run().catch((error: unknown) => {
@@ -69,6 +67,7 @@ export class VideojsSegmentLoad {
   async #run(): Promise<void> {
     const { source, url, init, xhr } = this.#options;
     const response = await source.fetch(url, { ...init, signal: this.#cancel.signal });
+    this.#clock.responded(response);
     const total = lengthOf(response);
     const parts: Uint8Array[] = [];
     let loaded = 0;
@@ -76,39 +75,33 @@ export class VideojsSegmentLoad {
       if (this.#isOver) return;
       parts.push(part);
       loaded += part.byteLength;
-      this.#reportProgress({ loaded, total, lengthComputable: total > 0 });
+      this.#reportProgress(loaded, total);
     }
     if (this.#isOver) return;
     setResponse(xhr, response, url, ownCopy(parts));
-    this.#correctTimes(loaded);
+    xhr.bandwidth = Math.round((8 * loaded * second) / this.#correctStart(loaded));
     this.#end("load", { loaded, total: loaded, lengthComputable: true });
   }
 
   /** By its progress VHS decides whether to give a segment up for a lower rendition. */
-  #reportProgress(progress: ProgressEventInit): void {
+  #reportProgress(loaded: number, total: number): void {
     const now = performance.now();
     this.#firstByteAt ??= now;
-    // A page without an engine has no estimate.
-    const { line } = this.#options.source;
-    if (!line || line.hasPeers === false) this.#progressAt = Math.min(this.#progressAt, this.#firstByteAt);
-    if (now < this.#progressAt || now < this.#stepAt + STEP_MS) return;
+    if (now < this.#stepAt + STEP_MS || !this.#clock.showsProgress(total - loaded)) return;
     this.#stepAt = now;
-    const { xhr } = this.#options;
-    xhr.requestTime = Date.now() - (now - this.#progressAt);
-    xhr.dispatchEvent(new ProgressEvent("progress", progress));
+    this.#correctStart(loaded);
+    const progress = { loaded, total, lengthComputable: total > 0 };
+    this.#options.xhr.dispatchEvent(new ProgressEvent("progress", progress));
   }
 
-  #correctTimes(bytes: number): void {
-    const { xhr, source } = this.#options;
+  /** Returns how long these bytes have taken, for VHS, ms. */
+  #correctStart(bytes: number): number {
+    const clock = this.#clock;
     const now = performance.now();
-    const { start, end } = loadTimes(
-      { start: this.#startedAt, first: this.#firstByteAt ?? now, end: now },
-      bytes,
-      source.line,
-    );
-    const tookMs = Math.max(1, end - start);
-    xhr.requestTime = Date.now() - Math.round(tookMs);
-    xhr.bandwidth = Math.round((8 * bytes * second) / tookMs);
+    const { start } = clock.times({ start: clock.start, first: this.#firstByteAt ?? now, end: now }, bytes);
+    const tookMs = Math.max(1, now - start);
+    this.#options.xhr.requestTime = Date.now() - Math.round(tookMs);
+    return tookMs;
   }
 
   #close(): void {
