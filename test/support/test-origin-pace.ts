@@ -14,6 +14,9 @@ const REAL_CLOCK: Clock = {
   sleep: (ms, signal) => sleep(ms, undefined, { signal }),
 };
 
+/** What a response uses of a pace. */
+export type ResponsePace = Pick<Pace, "blockBytes" | "latency" | "take">;
+
 /** An origin's latency and bandwidth, shared by all its connections. It may be changed at any time. */
 export class Pace {
   /** Time to first byte of each response, ms. */

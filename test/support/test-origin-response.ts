@@ -3,14 +3,14 @@ import { openFile, type StaticFile, type StaticFilesOptions } from "./static-fil
 import type { CompressedFiles } from "./test-origin-compression.ts";
 import { type Fault, takeFault } from "./test-origin-faults.ts";
 import type { LoggedRequest, RequestLog } from "./test-origin-log.ts";
-import type { Pace } from "./test-origin-pace.ts";
+import type { Pace, ResponsePace } from "./test-origin-pace.ts";
 
 /** What a response depends on. */
 export interface Site extends StaticFilesOptions {
   readonly faults: Map<string, Fault>;
   readonly log: RequestLog;
   readonly pace: Pace;
-  readonly paceOf?: ((request: IncomingMessage) => Pace | undefined) | undefined;
+  readonly paceOf?: ((request: IncomingMessage) => ResponsePace | undefined) | undefined;
   readonly compressed?: CompressedFiles | undefined;
   readonly ranges: boolean;
   readonly cors: boolean;
@@ -71,7 +71,7 @@ async function sendFile(
   site: Site,
   request: IncomingMessage,
   response: ServerResponse,
-  { entry, fault, file, pace }: { entry: LoggedRequest; fault: Fault; file: StaticFile; pace: Pace },
+  { entry, fault, file, pace }: { entry: LoggedRequest; fault: Fault; file: StaticFile; pace: ResponsePace },
 ): Promise<void> {
   const ranges = site.ranges && !fault.ignoreRange;
   const etag = fault.headers?.ETag ?? file.etag;

@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { CompressedFiles } from "./test-origin-compression.ts";
 import type { Fault } from "./test-origin-faults.ts";
 import { RequestLog } from "./test-origin-log.ts";
-import { Pace } from "./test-origin-pace.ts";
+import { Pace, type ResponsePace } from "./test-origin-pace.ts";
 import { answer } from "./test-origin-response.ts";
 
 export type { Fault } from "./test-origin-faults.ts";
@@ -23,7 +23,7 @@ export interface TestOriginOptions {
   /** What all connections share, bytes per second; unlimited when absent. */
   readonly bytesPerSecond?: number;
   /** The pace of one response, for clients with their own links; undefined means the common one. */
-  readonly paceOf?: (request: IncomingMessage) => Pace | undefined;
+  readonly paceOf?: (request: IncomingMessage) => ResponsePace | undefined;
   /** Whether text files (scripts, playlists, manifests) are compressed for clients that accept it, as a CDN does. */
   readonly compress?: boolean;
   /** Whether Range requests are honoured, or get the whole file. */

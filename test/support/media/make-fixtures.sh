@@ -20,5 +20,8 @@ indexed="+frag_keyframe+empty_moov+default_base_moof+global_sidx"
   run -f lavfi -i "$sound" $audio $exact -vn -movflags "$indexed" -frag_duration 2000000 audio.mp4
   run -f lavfi -i "$picture" -f lavfi -i "$sound" $video $audio $exact \
     -f hls -hls_time 2 -hls_playlist_type vod -hls_flags single_file -hls_segment_filename film.mpegts film.m3u8
+  # One fragment that costs almost nothing to decode. ../abr/padded-title.ts repeats it, and pads it to a bit rate.
+  run -f lavfi -i testsrc=size=64x36:rate=2.5:duration=4 -c:v libx264 -profile:v baseline -pix_fmt yuv420p $exact \
+    -movflags +frag_keyframe+empty_moov+default_base_moof+skip_trailer tiny.mp4
 }
 ls -l ./*.mp4 ./*.mpegts
