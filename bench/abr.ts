@@ -1,133 +1,100 @@
-// A lone viewer's ABR in four players while 8 Mbit/s fall to 0.5, without Rivulet and with its engine running.
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+// Stalls and bit rate of four players when the bandwidth falls to a sixteenth, without Rivulet and beside a peer.
+import { rmSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import type { Browser } from "puppeteer-core";
-import { startSignalingServer } from "#signaling/index.ts";
-import { IN_PARALLEL, launchChromium } from "../test/support/chromium.ts";
-import { startTestOrigin } from "../test/support/test-origin.ts";
-import { Pace } from "../test/support/test-origin-pace.ts";
-import { ABR_PLAYERS, type AbrPlayer, abrPage } from "./support/abr-pages.ts";
-import { oneOf, positiveInteger, readArguments } from "./support/arguments.ts";
-import { runFfmpeg } from "./support/ffmpeg.ts";
-import { medianAndRange, metric, printTable } from "./support/results.ts";
-import { CDN_CORS, pageOrigin } from "./support/two-origins.ts";
+import { SEGMENT_SECONDS, type Title, writeTitles } from "../test/support/abr/padded-title.ts";
+import { PLAYER_IDS, PLAYERS, type Player } from "../test/support/abr/players.ts";
+import { type Holding, openViewing } from "../test/support/abr/viewing.ts";
+import { positiveInteger, readArguments, someOf } from "./support/arguments.ts";
+import { mean, printTable, range, rounded, sum } from "./support/results.ts";
 
-const DIST = join(import.meta.dirname, "../packages/sdk/dist/");
-const NPM = join(import.meta.dirname, "../node_modules/");
-const KBITS = [300, 1000, 2500];
-const FAST = { bytesPerSecond: 1_000_000, ms: 15_000 };
-const SLOW = { bytesPerSecond: 62_500, ms: 75_000 };
-/** `listed`: a manifest has the segments, so the engine fetches them. */
-const VARIANTS = ["plain", "listed", "unlisted"] as const;
+const TITLE: Title = { name: "title", kbits: [150, 500, 1250], segments: 30 };
+const [FAST_KBIT, SLOW_KBIT] = [4000, 250];
+/** Seconds from the first segment to the drop. They cover the 8 s between two decisions of Shaka Player. */
+const MOMENTS = [12, 13, 14, 15, 16, 17, 18, 19];
+const SLOW_SECONDS = 50;
+/** Viewers who play concurrently. They start a second apart, so that the starts do not compete for the CPU. */
+const LANES = 24;
 
-interface Viewing {
-  readonly player: AbrPlayer;
-  readonly variant: (typeof VARIANTS)[number];
+/** What the peer has. */
+const VARIANTS = {
+  plain: undefined,
+  behind: TITLE.kbits.map((kbit) => ({ title: TITLE, kbit, last: 1 })),
+  holder: TITLE.kbits.map((kbit) => ({ title: TITLE, kbit })),
+} satisfies Record<string, readonly Holding[] | undefined>;
+
+interface Row {
+  readonly player: Player;
+  readonly variant: keyof typeof VARIANTS;
+  readonly measured: Measured[];
 }
 
-interface Measured extends Viewing {
-  /** Of the last segment that was requested before the drop, and before the end. */
-  readonly fastKbit: number;
-  readonly slowKbit: number;
+/** After the drop. */
+interface Measured {
   readonly stalledS: number;
+  readonly kbit: number;
+  /** At the drop. */
+  readonly hadPeer: boolean;
 }
 
-function encode(folder: string): void {
-  runFfmpeg([
-    ...["-f", "lavfi", "-i", "testsrc2=size=320x180:rate=10,noise=alls=60:allf=t", "-t", "160"],
-    ...KBITS.flatMap((kbit, at) => [
-      ...["-map", "0"],
-      ...["b", "maxrate", "bufsize"].flatMap((limit) => [`-${limit}:v:${at}`, `${kbit}k`]),
-    ]),
-    ...["-pix_fmt", "yuv420p", "-c:v", "libx264", "-preset", "ultrafast", "-g", "40", "-sc_threshold", "0"],
-    ...["-f", "dash", "-seg_duration", "4", "-adaptation_sets", "id=0,streams=v", "-hls_playlist", "1"],
-    join(folder, "index.mpd"),
-  ]);
-  execFileSync(
-    process.execPath,
-    [join(DIST, "cli.js"), "manifest", folder, "--out", join(folder, "rivulet.json")],
-    { stdio: "ignore" },
+async function watch(folder: string, { player, variant }: Row, moment: number): Promise<Measured> {
+  await using viewing = await openViewing({ folder, player, kbit: FAST_KBIT, held: VARIANTS[variant] });
+  await viewing.play(TITLE);
+  await viewing.waitForSegment(TITLE, 1);
+  await pause(1000 * moment);
+  viewing.link.kbit = SLOW_KBIT;
+  const before = await viewing.seen();
+  await pause(1000 * SLOW_SECONDS);
+  const after = await viewing.seen();
+  const numberAt = (seconds: number) => Math.ceil(seconds / SEGMENT_SECONDS);
+  const played = after.segments.filter(
+    ({ number }) => number >= numberAt(before.position) && number <= numberAt(after.position),
   );
-}
-
-/** Each viewer has servers of its own, and so stays alone. */
-async function watch(browser: Browser, film: string, { player, variant }: Viewing): Promise<Measured> {
-  const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
-  const signal = `ws://127.0.0.1:${signaling.port}`;
-  const pace = new Pace(20, FAST.bytesPerSecond);
-  let kbit = 0;
-  const origin = await startTestOrigin({
-    ...CDN_CORS,
-    mounts: { "/film/": film, "/dist/": DIST, "/npm/": NPM },
-    paceOf: ({ url = "" }) => {
-      kbit = KBITS[Number(/chunk-stream(\d)/.exec(url)?.[1])] ?? kbit;
-      return url.startsWith("/film/") ? pace : undefined;
-    },
-  });
-  const options = {
-    plain: undefined,
-    listed: { signal, manifest: `${origin.url}/film/rivulet.json` },
-    unlisted: { signal, streamDiscovery: false },
-  }[variant];
-  origin.files.set("/index.html", new TextEncoder().encode(abrPage(player, origin.url, options)));
-  const context = await browser.createBrowserContext();
-  try {
-    const page = await context.newPage();
-    page.on("pageerror", (error) => console.error(`${player}, ${variant}: ${error}`));
-    await page.goto(`${pageOrigin(origin)}/index.html`);
-    await page.waitForFunction("window.video?.currentTime > 0", { polling: 100 });
-    const behindS = async () => Number(await page.evaluate("performance.now() / 1000 - video.currentTime"));
-    await pause(FAST.ms);
-    const [fastKbit, before] = [kbit, await behindS()];
-    pace.bytesPerSecond = SLOW.bytesPerSecond;
-    await pause(SLOW.ms);
-    const stalledS = Math.max(0, Math.round(10 * ((await behindS()) - before)) / 10);
-    return { player, variant, fastKbit, slowKbit: kbit, stalledS };
-  } finally {
-    await context.close();
-    await Promise.all([origin.close(), signaling.close()]);
-  }
+  return {
+    stalledS: (after.stalledMs - before.stalledMs) / 1000,
+    kbit: mean(played.map(({ kbit }) => kbit)),
+    hadPeer: before.peers > 0,
+  };
 }
 
 const { runs, players } = readArguments(() => {
   const { values } = parseArgs({ options: { runs: { type: "string" }, only: { type: "string" } } });
-  return {
-    runs: positiveInteger(values.runs ?? "3"),
-    players: values.only?.split(",").map((name) => oneOf(name, ABR_PLAYERS)) ?? ABR_PLAYERS,
-  };
-}, `npm run bench -- abr [--runs N] [--only ${ABR_PLAYERS}]`);
+  return { runs: positiveInteger(values.runs ?? "1"), players: someOf(values.only, PLAYER_IDS) };
+}, `npm run bench -- abr [--runs N] [--only ${PLAYER_IDS}]`);
 
-const viewings = players.flatMap((player) => VARIANTS.map((variant) => ({ player, variant })));
-const measured: Measured[] = [];
-const chromium = await launchChromium({ headless: true, args: [...IN_PARALLEL] });
-const film = mkdtempSync(join(tmpdir(), "rivulet-abr-"));
+const variants = Object.keys(VARIANTS) as Row["variant"][];
+const rows = players.flatMap((player) => variants.map((variant): Row => ({ player, variant, measured: [] })));
+const moments = Array.from({ length: runs }, () => MOMENTS).flat();
+const queue = moments.flatMap((moment) => rows.map((row) => ({ row, moment }))).values();
+const folder = writeTitles([TITLE]);
 try {
-  encode(film);
-  // A second apart, so that the starts do not compete for the CPU.
-  const start = (viewing: Viewing, at: number) =>
-    pause(1000 * at).then(() => watch(chromium.browser, film, viewing));
-  for (let run = 0; run < runs; run++) measured.push(...(await Promise.all(viewings.map(start))));
+  const lane = async (_: unknown, at: number): Promise<void> => {
+    await pause(1000 * at);
+    for (const { row, moment } of queue) row.measured.push(await watch(folder, row, moment));
+  };
+  await Promise.all(Array.from({ length: LANES }, lane));
 } finally {
-  await chromium.close();
-  rmSync(film, { recursive: true });
+  rmSync(folder, { recursive: true });
 }
 
-const FIELDS = ["fastKbit", "slowKbit", "stalledS"] as const;
-const valuesOf = ({ player, variant }: Viewing, field: (typeof FIELDS)[number]): number[] =>
-  measured.filter((one) => one.player === player && one.variant === variant).map((one) => one[field]);
+const results = rows.map(({ player, variant, measured }) => {
+  const stalled = measured.map(({ stalledS }) => stalledS);
+  const figures = {
+    stalledS: rounded(mean(stalled)),
+    stalledSRange: range(stalled),
+    kbit: Math.round(mean(measured.map(({ kbit }) => kbit))),
+    withPeer: sum(measured.map(({ hadPeer }) => Number(hadPeer))),
+  };
+  return { player, variant, figures };
+});
 printTable(
-  ["Player", "kbit/s at 8 Mbit/s", "at 0.5 Mbit/s", "stalled, s"],
-  viewings.map((one) => [
-    `${one.player}, ${one.variant}`,
-    ...FIELDS.map((field) => medianAndRange(valuesOf(one, field))),
+  ["Player", "stalled, s", "kbit/s", "with a peer"],
+  results.map(({ player, variant, figures: { stalledS, stalledSRange, kbit, withPeer } }) => [
+    `${PLAYERS[player].name}, ${variant}`,
+    `${stalledS.toFixed(1)} (${stalledSRange.map((one) => one.toFixed(1)).join("–")})`,
+    kbit,
+    `${withPeer} of ${moments.length}`,
   ]),
 );
-const results = viewings.map((one) => [
-  `${one.player}.${one.variant}`,
-  Object.assign({}, ...FIELDS.map((field) => metric(field, valuesOf(one, field)))),
-]);
-console.log(JSON.stringify({ bench: "abr", runs, ...Object.fromEntries(results) }));
+const byName = results.map(({ player, variant, figures }) => [`${player}.${variant}`, figures]);
+console.log(JSON.stringify({ bench: "abr", runs, ...Object.fromEntries(byName) }));

@@ -27,11 +27,11 @@ function bench() {
   try {
     ensureInstalled();
     ensureBuilt();
-    if (!["audience", "manifest"].includes(name)) ensureProgram("chromium");
+    if (!["abr", "audience", "manifest"].includes(name)) ensureProgram("chromium");
     if (name === "audience" || name === "capacity") ensureProgram("redis-server");
     if (["poison", "room", "share", "signaling"].includes(name)) ensureTestPackages("third-party");
-    if (["abr", "large-file", "poison"].includes(name)) ensureProgram("ffmpeg");
-    if (["native-hls", "players"].includes(name)) ensureProgram("chromium-headless-shell");
+    if (["large-file", "poison"].includes(name)) ensureProgram("ffmpeg");
+    if (["abr", "native-hls", "players"].includes(name)) ensureProgram("chromium-headless-shell");
     if (name === "live-servers")
       for (const needed of ["chromium-headless-shell", "ffmpeg", "mediamtx", "nginx-rtmp"] as const)
         ensureProgram(needed);
