@@ -3,10 +3,11 @@ import { test } from "node:test";
 import { openStreamSite, SEGMENT_BYTES, type TestSegment } from "#test/support/client/stream-site.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
-/** The viewer's link is too slow for its segments, so it has room only beside the second ladder. */
-const [TOO_HIGH, LOW] = [1e15, 1];
-const upTo = (topBitrate: number, segments: readonly TestSegment[]) =>
-  segments.map((segment) => ({ ...segment, durationMs: 2000, topBitrate }));
+/** The link needs 200 ms or more for a segment. That leaves no room beside the first stream, and any link carries the second. */
+const TOO_HIGH = { durationMs: 150, topBitrate: 1e8 };
+const LOW = { durationMs: 2000, topBitrate: 1 };
+const upTo = (stream: typeof LOW, segments: readonly TestSegment[]) =>
+  segments.map((segment) => ({ ...segment, ...stream }));
 
 for (const hashes of ["service", "manifest"] as const)
   test(`with hashes from a ${hashes}, an engine leaves segments to the player while bandwidth is short`, async (t) => {
@@ -17,10 +18,8 @@ for (const hashes of ["service", "manifest"] as const)
     const [holder, viewer] = [site.viewer(), site.viewer()];
     const { rivulet } = viewer;
     await holder.load(playlist, film);
+    site.origin.pace.bytesPerSecond = 5 * SEGMENT_BYTES;
 
-    await rivulet.ready;
-    const timing = { firstByteMs: 0, bodyMs: 20_000 };
-    await rivulet.keep("/advert.ts", new Uint8Array(600_000), { timing });
     await viewer.load(playlist, upTo(TOO_HIGH, film.slice(0, 1)));
     await waitFor(() => rivulet.stats.peers.length > 0);
     site.origin.log.reset();

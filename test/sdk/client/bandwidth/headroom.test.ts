@@ -62,7 +62,7 @@ test("after a minute from peers, a player that a faster link could change measur
 test("one large segment does not end sharing, and a higher rendition does", () => {
   const headroom = new Headroom();
   const sharesAfter = (mbit: number) => shares(segmentOf(mbit, 40), [10], headroom)[0];
-  assert.deepEqual([1, 1, 12, 1, 1, 12, 12].map(sharesAfter), [true, true, true, true, true, true, false]);
+  assert.deepEqual([1, 1, 11, 1, 1, 11, 11].map(sharesAfter), [true, true, true, true, true, true, false]);
 });
 
 test("all of a page's players count, until one has stopped loading", () => {
