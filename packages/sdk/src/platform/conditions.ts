@@ -1,4 +1,4 @@
-import { isTv } from "./device.ts";
+import { isSlowTv, isTv } from "./device.ts";
 
 /** How far a page's sharing is limited. `no-peers` forbids uploads too. */
 export type SharingLimit = "none" | "no-uploads" | "no-peers";
@@ -11,12 +11,14 @@ export interface ConditionPolicy {
   readonly battery: "no-uploads-hidden" | "no-uploads" | "ignore";
 }
 
+type Condition = keyof ConditionPolicy | "cpu";
+
 /** What this visitor and this device allow. */
 export interface Conditions {
   /** The current limit. */
   readonly sharingLimit: SharingLimit;
   /** The conditions that cause the sharing limit. */
-  readonly because: readonly (keyof ConditionPolicy)[];
+  readonly because: readonly Condition[];
   /** Peers may be reached through TURN servers only. Does not change while the page is open. */
   readonly relayOnly: boolean;
   /** Calls the listener with the new sharing limit whenever it changes. Returns a function that removes the listener. */
@@ -50,13 +52,14 @@ export function browserConditions(
   const connection = navigator?.connection;
   let battery: BatteryLike | undefined;
   /** Each condition's policy while it holds. */
-  const limits = (): Record<keyof ConditionPolicy, unknown> => {
+  const limits = (): Record<Condition, unknown> => {
     const onBattery = battery?.charging === false && batteryPolicy;
     return {
       globalPrivacyControl: navigator?.globalPrivacyControl === true && globalPrivacyControl,
       saveData: connection?.saveData && saveData,
       metered: isMetered(navigator ?? {}) && metered,
       battery: onBattery === "no-uploads-hidden" ? document?.hidden && "no-uploads" : onBattery,
+      cpu: isSlowTv(navigator ?? {}) && "no-peers",
     };
   };
   const sharingLimit = () => strictest(limits());
@@ -82,7 +85,7 @@ export function browserConditions(
       const active = Object.entries(limits()).filter(([, limit]) =>
         STRICTEST_FIRST.some((one) => one === limit),
       );
-      return active.map(([condition]) => condition as keyof ConditionPolicy);
+      return active.map(([condition]) => condition as Condition);
     },
     relayOnly: limits().globalPrivacyControl === "relay",
     onChange(listener) {

@@ -13,6 +13,24 @@ export function isTv({ userAgent = "" }: DeviceLike): boolean {
   return TV.test(userAgent);
 }
 
+/** A loop of this many turns takes a desktop about 1 ms. A TV that needs longer than this cannot receive a segment in time. */
+const TURNS = 200_000;
+const MAX_LOOP_MS = 5;
+/** The best run counts: the first ones are not compiled yet, and any may be interrupted. */
+const RUNS = 5;
+let isSlow: boolean | undefined;
+
+/** A TV runs the engine on its main thread, beside the player. */
+export function isSlowTv(device: DeviceLike): boolean {
+  if (!isTv(device)) return false;
+  isSlow ??= Array.from({ length: RUNS }).every(() => {
+    const startedAt = performance.now();
+    for (let turn = 0; turn < TURNS; turn++) Math.random();
+    return performance.now() - startedAt > MAX_LOOP_MS;
+  });
+  return isSlow;
+}
+
 /** A TV counts whatever it reports: it has 1 to 1.5 GB for the system, the decoder and all apps, and ends one that takes too much. */
 export function isSmallDevice(device: DeviceLike = globalThis.navigator ?? {}): boolean {
   return isTv(device) || (device.deviceMemory as number) <= 2;
