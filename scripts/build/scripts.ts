@@ -31,6 +31,7 @@ export const EXTENSIONS = {
 const ON_DEMAND = {
   advice: "page/advice/index.ts",
   beacon: "entries/beacon-script.ts",
+  debug: "plugins/debug/index.ts",
   diagnosis: "page/diagnosis/index.ts",
   spill: "page/presence/spill.ts",
   "waiting-reports": "plugins/reports/waiting-reports.ts",
@@ -44,8 +45,8 @@ const ON_DEMAND = {
   panel: "entries/panel-script.ts",
   ...EXTENSIONS,
 };
-/** Only `@rivulet/sdk/lazy` loads these. */
-const FOR_APPS = { app: "entries/app-script.ts", forget: "site/forget.ts" };
+/** Only `@rivulet/sdk/lazy` loads this. */
+const FOR_APPS = { app: "entries/app-script.ts" };
 
 /** An esbuild plugin: `import()` of a script's entry imports that script, so that apps and tags load the same code. */
 export const importBuiltScripts: Plugin = {

@@ -82,7 +82,7 @@ for (const [name, limit, read] of [
 
 test("rivulet.js has the hash of each script that it may load", async () => {
   const loader = await readFile(join(folder, "rivulet.js"), "utf8");
-  const standalone = /^(hls|videojs|early|sw|room|call|share|share-worker|app|forget)$/;
+  const standalone = /^(hls|videojs|early|sw|room|call|share|share-worker|app)$/;
   const names = (await readdir(folder)).flatMap((file) => /^rivulet-(.*)\.js$/.exec(file)?.[1] ?? []);
   assert.ok(names.includes("core"));
   for (const name of names.filter((one) => !standalone.test(one))) {

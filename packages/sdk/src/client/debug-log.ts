@@ -26,6 +26,10 @@ export class DebugLog {
     warnInConsole(new RivuletError("bad-option", message));
   }
 
+  get isOn(): boolean {
+    return this.#enabled.size > 0;
+  }
+
   has(namespace: Namespace): boolean {
     return this.#enabled.has(namespace);
   }

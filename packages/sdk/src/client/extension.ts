@@ -3,7 +3,7 @@ import type { Origin } from "../platform/origin/port.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 
 /** Large features that few pages use. Each is a file of its own, `rivulet-NAME.js`, which loads on demand. */
-export type ExtensionName = "chain" | "ipfs" | "network" | "watched";
+export type ExtensionName = "chain" | "debug" | "ipfs" | "network" | "watched";
 
 /**
  * Resolves with the exports of the feature's `index.ts`, whose type only the feature knows.

@@ -30,6 +30,7 @@ const IMPORTS: { readonly [Name in keyof Modules]: () => Promise<Modules[Name]> 
   "waiting-reports": () => import("../plugins/reports/waiting-reports.ts"),
   watched: () => import("../video/watched/index.ts"),
   chain: () => import("../video/chain/index.ts"),
+  debug: () => import("../plugins/debug/index.ts"),
   ipfs: () => import("../ipfs/index.ts"),
   network: () => import("../serverless/index.ts"),
 };
@@ -74,7 +75,7 @@ export class Rivulet extends AppRivulet {
 export async function forget(): Promise<void> {
   await destroyInstances();
   // Nothing was stored there.
-  if (!isOldBrowser()) await (await explained("forget", import("../site/forget.ts"))).forget();
+  if (!isOldBrowser()) await (await explained("app", import("./app-script.ts"))).forget();
 }
 
 /** Shows or hides the debug panel of the newest instance, as Alt+Shift+R does. */

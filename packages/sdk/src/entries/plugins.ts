@@ -2,7 +2,7 @@
 
 export { admission } from "../plugins/admission/plugin.ts";
 export { cpu } from "../plugins/cpu.ts";
-export { debug } from "../plugins/debug.ts";
+export { debug } from "../plugins/debug/plugin.ts";
 export { policy } from "../plugins/policy/plugin.ts";
 export { nat } from "../plugins/reachability/nat-plugin.ts";
 export { reachability } from "../plugins/reachability/plugin.ts";

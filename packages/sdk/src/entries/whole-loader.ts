@@ -9,6 +9,7 @@ import type { AppLoader } from "../page/app/app-visit.ts";
 import * as app from "../page/app/own-engine.ts";
 import * as diagnosis from "../page/diagnosis/index.ts";
 import type { Modules } from "../page/visit/loader.ts";
+import * as debug from "../plugins/debug/index.ts";
 import * as reports from "../plugins/reports/waiting-reports.ts";
 import * as network from "../serverless/index.ts";
 import * as chain from "../video/chain/index.ts";
@@ -24,6 +25,7 @@ const MODULES: Partial<Modules> = {
   "waiting-reports": reports,
   watched,
   chain,
+  debug,
   ipfs,
   network,
 };

@@ -1,12 +1,16 @@
-import { formatBytes } from "../base/bytes.ts";
-import { second } from "../base/time.ts";
-import type { DebugLog } from "../client/debug-log.ts";
-import type { ManifestIndex } from "../client/manifest/manifest-index.ts";
-import type { Hooks, Plugin } from "../client/session/plugin.ts";
-import type { TransferReason } from "../client/stats/cause.ts";
-import type { Delivered, OriginRequest } from "../client/stats/manifest-statistics.ts";
-import type { EngineEvent, PieceSource } from "../engine/io.ts";
-import type { TrackerStatus } from "../platform/tracker/discovery.ts";
+// `rivulet-debug.js` has the debug log's lines about peers, why the origin was asked, and where each byte came from.
+
+import { formatBytes } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
+import type { DebugLog } from "../../client/debug-log.ts";
+import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
+import type { Hooks } from "../../client/session/plugin.ts";
+import type { TransferReason } from "../../client/stats/cause.ts";
+import type { Delivered, OriginRequest } from "../../client/stats/manifest-statistics.ts";
+import type { EngineEvent, PieceSource } from "../../engine/io.ts";
+import type { TrackerStatus } from "../../platform/tracker/discovery.ts";
+
+export { VERSION as version } from "../../base/version.ts";
 
 const REASONS: Readonly<Record<TransferReason, string>> = {
   small: "the file is too small to be worth a peer request",
@@ -36,9 +40,18 @@ interface Summary {
   isBypassed?: boolean;
 }
 
-export const debug: Plugin = { setUp: ({ debug }) => new DebugLines(debug) };
+export function debugHooks(log: DebugLog): Hooks {
+  const lines = new DebugLines(log);
+  return {
+    onState: (state) => lines.onState(state),
+    onEvent: (event) => lines.onEvent(event),
+    onOriginRequest: (...request) => lines.onOriginRequest(...request),
+    onBypassed: (...bypassed) => lines.onBypassed(...bypassed),
+    onDelivered: (...delivered) => lines.onDelivered(...delivered),
+    close: () => lines.close(),
+  };
+}
 
-/** The debug log's lines about peers, why the origin was asked, and where each byte came from. */
 class DebugLines implements Hooks {
   readonly #log: DebugLog;
   /** By the file's name in stats. */
