@@ -20,6 +20,11 @@ export function fromBase64Url(text: string): Uint8Array | undefined {
   // `atob` also accepts other ways to write the same bytes. The last character must have no bits left over.
   const last = ["", "!", "AQgw", "AEIMQUYcgkosw048"][text.length % 4];
   if (/[^\w-]/.test(text) || (last && !last.includes(text.slice(-1)))) return undefined;
+  return decodeBase64Url(text);
+}
+
+/** As `fromBase64Url`, but it accepts all that `atob` does, and throws as that does. */
+export function decodeBase64Url(text: string): Uint8Array {
   const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
   // `Uint8Array.from` would take seconds for the megabytes of a large manifest.
   const bytes = new Uint8Array(binary.length);

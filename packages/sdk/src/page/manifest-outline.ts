@@ -1,4 +1,4 @@
-import { fromBase64Url, toHex } from "../base/bytes.ts";
+import { decodeBase64Url, toHex } from "../base/bytes.ts";
 import type { ContentId } from "../base/ids.ts";
 import { MAX_MANIFEST_BYTES } from "../content/limits.ts";
 import { type ManifestPart, partPath } from "../content/manifest-parts.ts";
@@ -100,13 +100,12 @@ async function readOutline(url: string, { load, mirrors = [], keepsHashes }: Out
     if (id !== content) filesOfParts[id] ??= loadPart(id);
     const path = pathOf(file) ?? "";
     const resource = ((await filesOfParts[id]) ?? files).get(path);
-    const root = resource && fromBase64Url(resource.root);
     return (
-      root && {
+      resource && {
         listedUrl: folder + path,
         sizeBytes: resource.size,
         mediaType: resource.type,
-        root: toHex(root),
+        root: toHex(decodeBase64Url(resource.root)),
         publishedAt,
         ...(keepsHashes && { pieceBytes: resource.pieceLength, pieces: resource.pieces }),
       }

@@ -39,7 +39,7 @@ export interface ObservedPage extends Versioned {
   readonly options: GivenOptions;
   readonly hasPlayer: boolean;
   /** Only a script tag observes the page's requests. */
-  readonly requests?: { readonly personalHeaders?: ReadonlyMap<string, string> };
+  readonly requests?: { readonly personal?: ReadonlyMap<string, string> };
   /** Set once a website's page runs an engine. */
   readonly tabPage?: FileAdvisor | undefined;
   readonly waiting?:
@@ -160,7 +160,7 @@ export class AdviceTrigger {
   get personalHeader(): string | undefined {
     const { file, page } = this;
     if (!file || page.options.authHeaders || !servedResources(page.options)(file.url)) return undefined;
-    return page.requests?.personalHeaders?.get(file.url);
+    return page.requests?.personal?.get(file.url);
   }
 
   /** A WebSocket that a CSP or a firewall blocks never closes. */

@@ -23,10 +23,8 @@ export interface TappedRequest {
  * and changes neither requests nor responses: Resource Timing does not show that a request had `Authorization`.
  */
 export class RequestLog {
-  /** What must not be seeded. */
-  readonly personal = new Set<string>();
-  /** The header that makes each of them personal. */
-  readonly personalHeaders = new Map<string, string>();
+  /** The URLs that must not be seeded, each with the header that makes it personal. */
+  readonly personal = new Map<string, string>();
   /** The browser's own buffer has room for 250. */
   readonly timings: Timing[] = [];
   /** Of those, the ones that a waiting page has counted. */
@@ -89,10 +87,7 @@ export class RequestLog {
     const url = parseUrl(String(address), pageUrl())?.href;
     if (!url?.startsWith("http") || !/^get$/i.test(method)) return;
     const header = personalHeader(request.headers);
-    if (header && this.personal.size < MAX_PERSONAL) {
-      this.personal.add(url);
-      this.personalHeaders.set(url, header);
-    }
+    if (header && this.personal.size < MAX_PERSONAL) this.personal.set(url, header);
     return this.listener({ ...request, url });
   }
 }

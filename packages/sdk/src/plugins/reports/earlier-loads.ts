@@ -8,7 +8,10 @@ const KEY = "rivulet: loaded";
 const MAX_LOADS = 200;
 
 /** `personal`: URLs that were requested with credentials, and must not be seeded. */
-export function addEarlierLoads(loads: readonly EarlierLoad[], personal: ReadonlySet<string>): void {
+export function addEarlierLoads(
+  loads: readonly EarlierLoad[],
+  personal: Pick<ReadonlySet<string>, "has">,
+): void {
   attempt(() => {
     const all: EarlierLoad[] = [...JSON.parse(sessionStorage[KEY] ?? "[]"), ...loads];
     sessionStorage[KEY] = JSON.stringify(all.filter(([url]) => !personal.has(url)).slice(-MAX_LOADS));

@@ -40,7 +40,7 @@ export function reportPageLoads(
 
 /** This page's requests with credentials so far. A new engine must know them before it searches the HTTP cache. */
 export function personalLoads({ personal }: RequestLog): Load[] {
-  return [...personal]
+  return [...personal.keys()]
     .filter((url) => !isMarked(url))
     .map((url) => ({ kind: "request", url, isPersonal: true }));
 }
