@@ -33,6 +33,7 @@ declare const app: any, express: any, requireLogin: any, count: any, show: any, 
 declare const WebTorrent: any, file: any, magnetURI: any, infoHash: any, peerId: any;
 declare module "bittorrent-tracker";
 declare module "vidstack/player";
+declare module "@videojs/html/*";
 declare module "@vitejs/plugin-vue";
 declare module "*.css";
 declare module "*/charts.js";

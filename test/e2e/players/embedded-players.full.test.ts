@@ -51,6 +51,7 @@ async function serveRecipe(t: TestContext, stage: AppStage, code: string): Promi
 for (const [player, language] of [
   ["Vidstack", "js"],
   ["react-player", "jsx"],
+  ["Video.js 10", "js"],
 ] as const)
   test(`with the recipe for ${player}, a second viewer gets segments from the first`, async (t) => {
     const stage = await openAppStage(t);
@@ -60,6 +61,14 @@ for (const [player, language] of [
     const second = await stage.assertSaves(() => stage.open(url));
     assert.deepEqual(complaints(first, second), []);
   });
+
+test("with the recipe for Video.js 10, the skin controls the video", async (t) => {
+  const stage = await openAppStage(t);
+  const { page } = await stage.open(await serveRecipe(t, stage, exampleOf("Video.js 10", "js")));
+  await page.waitForFunction('document.querySelector("video")?.readyState > 1');
+  await page.locator("video-skin >>> media-play-button").click();
+  await page.waitForFunction('document.querySelector("video").currentTime > 0.2');
+});
 
 test("the recipe for react-player adds less than 1 kB to a page that plays no HLS", async (t) => {
   const stage = await openAppStage(t);
