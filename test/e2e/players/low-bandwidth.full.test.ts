@@ -74,11 +74,17 @@ test("a viewer without bandwidth to spare sends the plain player's requests, loa
     const { totals } = await (await fetch(httpUrl(server, "/status.json"), { headers })).json();
     return totals.originBytes["low-bandwidth"] === bytes;
   });
+  await waitFor(() => complaints(viewer).length > 0);
   const scripts = await viewer.page.evaluate(() =>
     performance.getEntriesByType("resource").flatMap(({ name }) => /rivulet[\w-]*\.js/.exec(name) ?? []),
   );
-  assert.deepEqual(scripts.sort(), ["rivulet-hls.js", "rivulet-waiting-reports.js", "rivulet.js"]);
-  assert.deepEqual(complaints(viewer), []);
+  assert.deepEqual(scripts.sort(), [
+    "rivulet-advice.js",
+    "rivulet-hls.js",
+    "rivulet-waiting-reports.js",
+    "rivulet.js",
+  ]);
+  assert.match(complaints(viewer).join("\n"), /^[^\n]*\(low-bandwidth\)[^\n]*$/);
 });
 
 const SCRIPTS = {

@@ -82,8 +82,8 @@ const GERMAN: Readonly<Record<FallbackReason, ReasonText>> = {
   },
   "low-bandwidth": {
     label: "Langsame Verbindung",
-    why: "Der Zuschauer hatte keine Bandbreite für Peers übrig.",
-    advice: "Ist dieser Anteil groß, die Qualitätsstufe auf die Größe des Players begrenzen.",
+    why: "Der Zuschauer hatte neben seinem Video keine Bandbreite übrig.",
+    advice: "Kein Fehler: Mit Peers hätte sein Video stocken können.",
   },
 };
 

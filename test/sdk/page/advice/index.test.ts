@@ -56,3 +56,24 @@ test("a tab whose engine starts again after a freeze gives no advice", async (t)
   };
   assert.deepEqual([await advise(woken as never), service.mock.callCount()], [[], 0]);
 });
+
+test("a viewer without bandwidth to spare is told so once, and its idle peers are no mistake", async (t) => {
+  const service = t.mock.method(Probes.prototype, "service", async () =>
+    urlsDiffer("--manifest-ignore-query id"),
+  );
+  const [info, warn] = (["info", "warn"] as const).map((level) =>
+    t.mock.method(console, level, () => undefined),
+  );
+  const stats = { ...statsOf({ "low-bandwidth": 1e6, "too-early": 2e6 }), peer: RUNNING.peer };
+  const slow = {
+    rivulet: { stats },
+    page: { version: VERSION, options: {} },
+    problems: [],
+    looksWithPeers: 3,
+  };
+  assert.deepEqual([await advise(slow as never), await advise(slow as never)], [[], []]);
+  assert.deepEqual(
+    [info, warn, service].map((one) => one?.mock.callCount()),
+    [1, 0, 0],
+  );
+});

@@ -17,6 +17,10 @@ export { VERSION as version } from "../../base/version.ts";
 /** The others are no fault, or have a cause of their own. */
 const REASONS_WITH_PEERS = /^(too-early|too-slow|not-on-peers)$/;
 
+const LOW_BANDWIDTH =
+  "This viewer loads from the origin (low-bandwidth): its connection has no bandwidth to spare beyond the video that it plays. " +
+  "That is not an error; see docs/video.md#slow-connections.";
+
 const PROBES = new WeakMap<AdviceTrigger, Probes>();
 
 export async function advise(trigger: AdviceTrigger): Promise<Advice[]> {
@@ -24,11 +28,15 @@ export async function advise(trigger: AdviceTrigger): Promise<Advice[]> {
   // The engine that had those peers is starting again, as after the browser has frozen the tab.
   if (trigger.looksWithPeers > 0 && trigger.rivulet.stats.peer === "") return [];
   const notes = pageNotes();
-  const own = (await Promise.all([probe(trigger), inspect(trigger)])).flat();
-  const { rivulet, page, looksWithPeers } = trigger;
+  const { rivulet, page } = trigger;
+  const isSlow = rivulet.stats.originReasons["low-bandwidth"] > 0;
+  // Its peers are idle by design.
+  const looksWithPeers = isSlow ? 0 : trigger.looksWithPeers;
+  const own = (await Promise.all([probe(trigger, looksWithPeers), inspect(trigger, looksWithPeers)])).flat();
   const { stats } = rivulet;
   const { peerBytes, uploadedBytes, peers, originReasons: originBytes } = stats;
   if (isSharing(stats)) return [];
+  if (isSlow) say("low-bandwidth", LOW_BANDWIDTH, "info");
   const problems = trigger.problems.filter(({ code }) => code !== "peers-unreachable" || peers.length === 0);
   const logged = [notes.advice, ...problems.map(adviceOfProblem)].filter((advice) => advice !== undefined);
   const missed = page.tabPage?.adviceOnFiles?.();
@@ -52,8 +60,8 @@ export async function advise(trigger: AdviceTrigger): Promise<Advice[]> {
 }
 
 /** What takes a request to find out. */
-function probe(trigger: AdviceTrigger): Promise<(Advice | undefined)[]> {
-  const { rivulet, page, problems, hasFailure, looksWithPeers } = trigger;
+function probe(trigger: AdviceTrigger, looksWithPeers: number): Promise<(Advice | undefined)[]> {
+  const { rivulet, page, problems, hasFailure } = trigger;
   const { originBytes, peer } = rivulet.stats;
   const probes = PROBES.get(trigger) ?? new Probes(page.options);
   PROBES.set(trigger, probes);
@@ -67,11 +75,11 @@ function probe(trigger: AdviceTrigger): Promise<(Advice | undefined)[]> {
   ]);
 }
 
-async function inspect(trigger: AdviceTrigger): Promise<(Advice | undefined)[]> {
+async function inspect(trigger: AdviceTrigger, looksWithPeers: number): Promise<(Advice | undefined)[]> {
   const { segment, advice, suspected } = pageNotes();
   if (!segment)
     return advice ? [] : [inspectPlayer(trigger), await inspectFile(trigger), inspectRequest(trigger)];
-  const { page, looksWithPeers } = trigger;
+  const { page } = trigger;
   return [
     looksWithPeers >= LOOKS_FOR_PEERS ? (suspected ?? inspectBuffer(segment.playback)) : undefined,
     // All pages of a site meet in the swarm of its manifest, whatever they play.

@@ -181,8 +181,8 @@ export class AdviceTrigger {
     if (this.hasFailure && this.page.hasPlayer && originBytes === 0) return true;
     const expectsSavingsFrom = fixedWaitMs(this.page.options) ? PATIENT_BYTES : LARGE_BYTES;
     if (!segment && !this.file && originBytes < expectsSavingsFrom) return false;
-    const hasIdlePeers =
-      this.looksWithPeers > 1 && !originReasons["low-bandwidth"] && originBytes > 2 * originReasons.alone;
+    if (originReasons["low-bandwidth"]) return true;
+    const hasIdlePeers = this.looksWithPeers > 1 && originBytes > 2 * originReasons.alone;
     return hasIdlePeers || this.isOffline || this.problems[0] || this.page.waiting?.presence.hasOwnTab;
   }
 }

@@ -88,8 +88,8 @@ export const REASON_ADVICE: Readonly<Record<FallbackReason, Omit<ReasonText, "la
       "Check its mode in the signaling server's site groups; download only needs a seeder or downloadFrom.",
   },
   "low-bandwidth": {
-    why: "The viewer had no bandwidth to spare for peers.",
-    advice: "If this share is large, cap the rendition by the video's size on screen.",
+    why: "The viewer had no bandwidth to spare beyond the video that it played.",
+    advice: "Nothing needs fixing: peers could have made this viewer stall.",
   },
 };
 
