@@ -22,11 +22,7 @@ test("a page without an engine reports its files and segments as `alone`, and it
   assert.deepEqual([originReasons?.alone, tracker], [120_000, "up"]);
   assert.equal(stage.origin.log.requests("/sdk/rivulet-core.js").length, 0);
 
-  await viewer.page.evaluate(`new Promise((resolve) => {
-    const unseeded = new Set(["a.bin", "1.ts"]);
-    Rivulet.current.on("piece", ({ path }) => unseeded.delete(path) && unseeded.size === 0 && resolve());
-    Rivulet.current.ready;
-  })`);
+  await waitFor(() => viewer.page.evaluate('["/assets/a.bin", "/assets/1.ts"].every(Rivulet.current.has)'));
   await fetchAll(viewer, ["b.bin"]);
   const { originDecodedBytes, viewers } = await waitFor(totals, {
     until: (now) => now.originDecodedBytes > 120_000,

@@ -70,12 +70,9 @@ const play = ({ page }: Viewer, names: readonly string[], init = "{}") =>
       await (await Rivulet.current.fetch("/assets/" + name, { playback: { dueInMs: 0 }, ...${init} })).blob();
   })()`);
 
-/** Starts the engine, and waits until it has verified these files. */
+/** Starts the engine, and waits until it has verified this file. */
 async function seed({ page }: Viewer, last: string): Promise<void> {
-  await page.evaluate(`new Promise((resolve) => {
-    Rivulet.current.on("piece", ({ path }) => path === "${last}" && resolve());
-    Rivulet.current.ready;
-  })`);
+  await waitFor(() => page.evaluate(`Rivulet.current.has("/assets/${last}")`));
 }
 
 test("a visitor who is alone, also in two tabs, stays within the budget and stores nothing", async (t) => {

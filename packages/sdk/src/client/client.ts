@@ -8,7 +8,7 @@ import type { SearchHit } from "../protocol/network-frame.ts";
 import { Logins } from "./admission/logins.ts";
 import { DebugLog } from "./debug-log.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import { emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
+import { emitLoaded, emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
 import type { IpfsAccess, IpfsExtension } from "./extension.ts";
 import { type PlainGet, plainGet } from "./http.ts";
 import { type ListedFiles, listedFiles } from "./manifest/listed-files.ts";
@@ -17,9 +17,9 @@ import { removeFromWatchList } from "./media/watch-list.ts";
 import { checkManifestUrl } from "./option-checks.ts";
 import type { GivenOptions, SearchOptions } from "./options.ts";
 import { pageNotes } from "./page-notes.ts";
-import type { Line, Playback, RivuletRequestInit, SegmentDetails } from "./playback.ts";
+import type { KeptDetails, Line, Playback, RivuletRequestInit } from "./playback.ts";
 import type { Sharing } from "./policy/sharing.ts";
-import { UploadSwitch } from "./policy/upload-switch.ts";
+import { Switches, type SwitchOptions } from "./policy/switches.ts";
 import type { TabHints } from "./prefetch-hints.ts";
 import type { QualityReader } from "./quality/page-quality.ts";
 import { QualityLog } from "./quality/quality-log.ts";
@@ -240,8 +240,10 @@ export class Client {
     return this.#listed(url, ({ adoption }, href) => adoption.adopt(href, bytes, offset)) ?? 0;
   }
 
-  async keep(url: string, bytes: Uint8Array, details: SegmentDetails = {}): Promise<void> {
+  async keep(url: string, bytes: Uint8Array, details: KeptDetails = {}): Promise<void> {
     const href = this.#absolute(url);
+    // The page has emitted the event for one that it held.
+    if (details.ageMs === undefined) emitLoaded(this.#emitter, bytes.byteLength, href);
     if (href && this.#options.authHeaders)
       this.#logins.noteEarlier(href, details.request, this.#options.authHeaders);
     // Only `destroy` makes it fail.
@@ -254,8 +256,11 @@ export class Client {
     if (href) await this.#session?.seedTrack(href, playback).catch(() => undefined);
   }
 
-  bypassed(bytes: number): void {
-    if (bytes > 0) this.#session?.ledger.addUnlisted(bytes, "not-listed");
+  /** `isEarlier`: from before the engine ran, so the page has emitted their event. */
+  bypassed(bytes: number, isEarlier?: boolean): void {
+    if (!(bytes > 0)) return;
+    if (!isEarlier) emitLoaded(this.#emitter, bytes);
+    this.#session?.ledger.addUnlisted(bytes, "not-listed");
   }
 
   pausePrefetch(playlist: string | undefined): void {

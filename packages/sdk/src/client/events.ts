@@ -9,7 +9,10 @@ import type { RivuletStats } from "./stats/statistics.ts";
 export interface RivuletEvents {
   /** The stats changed, at most twice a second. Time played or stalled is no change by itself. */
   stats: RivuletStats;
-  /** A piece was verified. Has `path`, `bytes` and `source`, whose `from` is `origin`, `peer` or `store`. */
+  /**
+   * A piece was verified, or a player has loaded a segment from the origin itself. Has `path`, `bytes` and `source`, whose `from`
+   * is `origin`, `peer` or `store`. `path` is empty for a segment that bypassed Rivulet.
+   */
   piece: {
     readonly path: string;
     readonly bytes: number;
@@ -37,6 +40,11 @@ export interface RivuletEvents {
 /** A listener that throws is reported on the console, and breaks nothing else. */
 export function pageEmitter(): Emitter<RivuletEvents> {
   return new Emitter((error) => warnOfThrow("A listener", error));
+}
+
+/** A player has loaded a segment from the origin itself. The URL's query may have a signature, which events do not show. */
+export function emitLoaded(emitter: Emitter<RivuletEvents>, bytes: number, url = ""): void {
+  emitter.emit("piece", { path: url.replace(/[?#].*/, ""), bytes, source: { from: "origin" } });
 }
 
 const STATS_INTERVAL_MS = second / 2;

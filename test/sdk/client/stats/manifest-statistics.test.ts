@@ -34,3 +34,21 @@ for (const [outcome, sentBytes, savedPieces] of [
       [savedPieces * PIECE_BYTES, (5 - savedPieces) * PIECE_BYTES],
     );
   });
+
+test("a piece's event has the bytes that the origin has sent of it", async () => {
+  const manifest = await manifestIndexOf({ "1.ts": new Uint8Array(2 * PIECE_BYTES) }, "https://cdn.example/");
+  const ledger = { account: new Account(), add: () => undefined } as unknown as OriginLedger;
+  const statistics = new ManifestStatistics(manifest, ledger);
+  statistics.racesPeers(0, { first: 0, count: 2 });
+  statistics.resumes(0, 1000);
+  const [origin, peer] = [{ from: "origin" }, { from: "peer", peer: "alice" as PeerId }] as const;
+  assert.deepEqual(
+    [origin, peer].map((source, piece) =>
+      statistics.pieceArrived({ resource: 0, piece, bytes: PIECE_BYTES, source }),
+    ),
+    [
+      { bytes: PIECE_BYTES - 1000, source: origin },
+      { bytes: PIECE_BYTES, source: origin },
+    ],
+  );
+});

@@ -12,6 +12,8 @@ import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 test("before consent, a page neither holds nor counts what its player loads", (t) => {
   replaceFor(t, globalThis, { addEventListener() {}, document: { querySelectorAll: () => [] } });
   const visit = new AppVisit({} as AppLoader, { signal: "wss://signal.example" }, undefined);
+  const events: number[] = [];
+  new BaseRivulet(visit).on("piece", ({ bytes }) => events.push(bytes));
   const load = () => {
     visit.hold("https://cdn.example/1.ts", new Uint8Array(1000), {});
     visit.bypassed(500);
@@ -20,6 +22,7 @@ test("before consent, a page neither holds nor counts what its player loads", (t
   assert.deepEqual(load(), [0, 0]);
   visit.allow();
   assert.deepEqual(load(), [1, 500]);
+  assert.deepEqual(events, [1000, 500]);
 });
 
 /** Resolves with the time at which a page without a player begins to load its engine. */

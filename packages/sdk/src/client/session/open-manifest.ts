@@ -203,6 +203,7 @@ export class OpenManifest {
     const resource = this.manifest.findMedia(url);
     if (resource === undefined) return false;
     this.#uploads.played(resource, segment.offset !== undefined);
+    this.statistics.seeds(resource);
     if (bytes.byteLength === 0) {
       const isWhole = hashed?.sizeBytes === this.manifest.resource(resource).sizeBytes;
       if (isWhole && hashed.isStored) this.engine.keepSegment(resource);
@@ -251,10 +252,10 @@ export class OpenManifest {
     const { emitter, problem, ledger } = this.#parts;
     switch (event.type) {
       case "piece": {
-        this.statistics.pieceArrived(event);
+        const arrived = this.statistics.pieceArrived(event);
         const path = this.manifest.nameOf(event.resource);
         if (event.source.from === "peer") this.origin.peerDelivered(event.resource);
-        return emitter.emit("piece", { path, bytes: event.bytes, source: event.source });
+        return arrived && emitter.emit("piece", { path, ...arrived });
       }
       case "check-file":
         return void this.#uploads.check(event.resource);

@@ -59,6 +59,10 @@ export class ManifestStatistics {
   readonly #delivered = new Map<number, Spans | "whole">();
   /** Pieces; see `racesPeers`. */
   readonly #raced = new Set<number>();
+  /** Bytes by piece; see `resumes`. */
+  readonly #resumed = new Map<number, number>();
+  /** Resources; see `seeds`. */
+  readonly #seeded = new Set<number>();
 
   constructor(manifest: ManifestIndex, ledger: OriginLedger, hooks: readonly TransferHooks[] = []) {
     this.#hooks = hooks;
@@ -69,9 +73,9 @@ export class ManifestStatistics {
   /** Forgets the resources that a live stream has dropped. */
   prune(): void {
     const { geometry } = this.#manifest;
-    for (const map of [this.#resources, this.#causes])
+    for (const map of [this.#resources, this.#causes, this.#seeded])
       for (const index of map.keys()) if (!geometry.hasResource(index)) map.delete(index);
-    for (const pieces of [this.#delivered, this.#raced])
+    for (const pieces of [this.#delivered, this.#raced, this.#resumed])
       for (const piece of pieces.keys()) if (piece < geometry.first) pieces.delete(piece);
   }
 
@@ -100,11 +104,31 @@ export class ManifestStatistics {
     };
   }
 
-  /** The origin has sent the whole piece, however little of it the page reads. */
-  pieceArrived(arrived: Delivered & { readonly piece: number; readonly isOnPeers?: true }): void {
-    const { resource, piece, bytes, source, isOnPeers } = arrived;
+  /** The origin does not send this many bytes at the beginning of a piece: a player has loaded them. */
+  resumes(piece: number, bytes: number): void {
+    if (bytes > 0) this.#resumed.set(piece, bytes);
+    else this.#resumed.delete(piece);
+  }
+
+  /** The engine gets a segment that this page has loaded. It finds its pieces in the store, and they have not come from there. */
+  seeds(resource: number): void {
+    this.#seeded.add(resource);
+  }
+
+  /**
+   * The origin has sent the whole piece, however little of it the page reads. Returns what the page's `piece` event says;
+   * undefined for bytes that have had theirs.
+   */
+  pieceArrived(
+    arrived: Delivered & { readonly piece: number; readonly isOnPeers?: true },
+  ): Pick<Delivered, "bytes" | "source"> | undefined {
+    const { resource, piece, source, isOnPeers } = arrived;
+    let { bytes } = arrived;
     this.#delivered.delete(piece);
-    if (source.from !== "origin") return;
+    if (source.from === "store") return this.#seeded.has(resource) ? undefined : { bytes, source };
+    if (source.from === "peer")
+      return { bytes, source: this.#raced.has(piece) ? { from: "origin" } : source };
+    bytes -= this.#resumed.get(piece) ?? 0;
     const state = this.#stateOf(resource);
     this.#raced.delete(piece);
     const countedBytes = Math.min(bytes, state.countedBytes);
@@ -117,6 +141,7 @@ export class ManifestStatistics {
       { plainBytes: newBytes, wireBytes: newBytes },
       cause === "too-early" && !isOnPeers ? "not-on-peers" : cause,
     );
+    return { bytes, source };
   }
 
   delivered({ resource, bytes, source, part }: Delivered): void {

@@ -60,8 +60,8 @@ export async function startOwnEngine(visit: OwnVisit, { readerFor }: QualityScri
   await engine.ready.catch(() => undefined);
   page.eventNames.forEach(listen);
   // What the visit has counted since the engine took its account.
-  engine.bypassed(visit.account.totals.unlistedBytes ?? 0);
-  engine.setUpload(visit.options.upload !== false);
+  engine.bypassed(visit.account.totals.unlistedBytes ?? 0, true);
+  engine.setSwitches(visit.options);
   for (const playlist of page.stoppedTitles) engine.stopSeeding(playlist);
 
   const tab = Object.assign(engine, { listen });

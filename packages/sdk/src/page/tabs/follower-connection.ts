@@ -43,10 +43,10 @@ export class FollowerConnection {
       else if (data.type === "loaded") onLoads(data.loads);
       else if (data.type === "keep") void engine.keep(data.url, data.bytes, data.details);
       else if (data.type === "seed-track") void engine.seedTrack(data.url, data.playback);
-      else if (data.type === "bypassed") engine.bypassed(data.bytes);
+      else if (data.type === "bypassed") engine.bypassed(data.bytes, data.isEarlier);
       else if (data.type === "quality") engine.measured(data.period);
       else if (data.type === "pause-prefetch") engine.pausePrefetch(data.playlist);
-      else if (data.type === "upload") onUpload(data.enabled);
+      else if (data.type === "switches") onSwitches(data.switches);
       else if (data.type === "stop-seeding") engine.stopSeeding(data.playlist);
       else if (data.type === "call")
         call(data.name, data.args)

@@ -34,6 +34,6 @@ export async function seedHeld(
         hashed,
         ageMs: performance.now() - loadedAt,
       } as KeptDetails);
-    } else if (!isCounted) tab?.bypassed(sizeBytes);
+    } else if (!isCounted) tab?.bypassed(sizeBytes, true);
   }
 }

@@ -1,4 +1,5 @@
 import { VERSION } from "../../base/version.ts";
+import { emitLoaded } from "../../client/events.ts";
 import { fetchAndCopy, type SegmentHolder, type SegmentInit } from "../../client/media/segment-copy.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { Playback, RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
@@ -70,6 +71,7 @@ export class VisitState implements SegmentHolder {
 
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void {
     if (!this.hasConsent) return;
+    emitLoaded(this.page.emitter, bytes.byteLength, url);
     if (this.isOriginOnly) return this.countSegment(url, bytes.byteLength, details);
     this.count("too-early", this.held.add(url, bytes, details, this.#spill));
     this.onHeld?.();
@@ -81,7 +83,9 @@ export class VisitState implements SegmentHolder {
   }
 
   bypassed(bytes: number): void {
-    if (this.hasConsent) this.count("not-listed", bytes);
+    if (!this.hasConsent) return;
+    emitLoaded(this.page.emitter, bytes);
+    this.count("not-listed", bytes);
   }
 
   /** For bytes that no manifest was asked about. */

@@ -164,6 +164,7 @@ export class ListedSegments {
     const open = await this.open;
     const resource = this.#add(path, file);
     this.#grew(open);
+    open.statistics.seeds(resource);
     await open.adoption.adoptPieces(resource, bytes, 0);
   }
 
@@ -179,8 +180,10 @@ export class ListedSegments {
       cachedUrl,
     }));
     this.#grew(open);
-    for (const { resource, cachedUrl } of added)
+    for (const { resource, cachedUrl } of added) {
+      if (save) open.statistics.seeds(resource);
       if (cachedUrl || save) open.engine.keepSegment(resource, cachedUrl);
+    }
   }
 
   close(): void {

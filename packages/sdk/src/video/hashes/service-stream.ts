@@ -1,3 +1,4 @@
+import { emitLoaded } from "../../client/events.ts";
 import { asRange, rangeAt, rangeOf, segmentUrl } from "../../client/media/byte-ranges.ts";
 import {
   following,
@@ -217,15 +218,21 @@ export class ServiceStream implements StreamHashes {
 
   /** Sends the player's request past the HTTP cache. */
   #revalidate(request: PlaybackGet): Promise<Response> {
-    const { environment, session } = this.#parts;
+    const { environment, session, emitter } = this.#parts;
     const { url, range, init, signal = null } = request;
     const headers = { ...init?.headers, ...(range && { range }) };
     return teeSegment(
       request,
       () => environment.fetch(marked(url), { ...init, headers, signal, cache: "no-cache" }),
       {
-        keep: (url, bytes, details) => session.keep({ ...details, url, bytes }).catch(() => undefined),
-        bypassed: (bytes) => session.ledger.addUnlisted(bytes, "not-listed"),
+        keep: (url, bytes, details) => {
+          emitLoaded(emitter, bytes.byteLength, url);
+          return session.keep({ ...details, url, bytes }).catch(() => undefined);
+        },
+        bypassed: (bytes) => {
+          emitLoaded(emitter, bytes, url);
+          session.ledger.addUnlisted(bytes, "not-listed");
+        },
       },
     );
   }
