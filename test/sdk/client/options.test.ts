@@ -73,6 +73,7 @@ const BAD: Readonly<Record<keyof RivuletOptions, readonly unknown[]>> = {
   include: badGlobs,
   exclude: badGlobs,
   minBytes: badNumber,
+  peers: ["on", "true", 1, 0, null],
   upload: ["on", "true", 1, 0, null],
   maxConnections: [...badNumber, 0],
   uploadSlots: badNumber,

@@ -59,3 +59,17 @@ test("what a page chooses before it has an engine applies to its first one", asy
   assert.equal(tab.sharing.uploads, false);
   await waitFor(() => engines[0]?.stopped.includes(ONE));
 });
+
+test("an engine has no peers while any tab has them off, also after a change of leader", async (t) => {
+  const { open, engines } = openBrowser(t);
+  const [first, second, third] = [open(), open(), open()];
+  third.setPeers(false);
+  assert.deepEqual(third.sharing.because, ["peers"]);
+  await Promise.all([first.ready, second.ready, third.ready]);
+  await waitFor(() => !first.sharing.downloads);
+  await first.destroy();
+  assert.equal(engines[0]?.sharing.downloads, false);
+  await waitFor(() => engines[1]?.sharing.downloads === false);
+  third.setPeers(true);
+  await waitFor(() => second.sharing.downloads);
+});

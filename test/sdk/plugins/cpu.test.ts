@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
 import type { Strain } from "#sdk/client/cpu/strain-meter.ts";
 import { PageConditions } from "#sdk/client/policy/page-conditions.ts";
-import { UploadSwitch } from "#sdk/client/policy/upload-switch.ts";
+import { Switches } from "#sdk/client/policy/switches.ts";
 import type { Input } from "#sdk/engine/io.ts";
 import { cpu } from "#sdk/plugins/cpu.ts";
 import { enforceLimits } from "#sdk/plugins/policy/enforce-limits.ts";
@@ -66,10 +66,11 @@ test("the engine is slowed and stopped, and uploads again when there is room and
   const { report, watchStrain } = fakeStrain();
   const device = new ChangingConditions("none");
   const ignore = () => undefined;
+  const switches = new Switches();
   const parts = {
     environment: { now: () => Date.now(), watchStrain },
-    conditions: new PageConditions(device),
-    upload: new UploadSwitch(),
+    conditions: new PageConditions(device, switches),
+    switches,
     policy: { connects: true, onChange: () => ignore },
     discovery: { allow: ignore },
     debug: { write: ignore },

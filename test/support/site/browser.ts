@@ -98,8 +98,17 @@ export function openBrowser(t: TestContext): FakeBrowser {
         mayServe: (_, init) => (init?.method ?? "GET") === "GET",
         stats: NO_STATS,
         options: absolute,
-        setUpload: (upload) => void Object.assign(absolute, { upload }),
-        ...{ wake() {}, hold() {}, measure() {}, bypassed() {}, stopSeeding() {}, fail() {}, close() {} },
+        setSwitches: (switches) => void Object.assign(absolute, switches),
+        ...{
+          wake() {},
+          explain() {},
+          hold() {},
+          measure() {},
+          bypassed() {},
+          stopSeeding() {},
+          fail() {},
+          close() {},
+        },
       });
       tabs.push(tab);
       return tab;

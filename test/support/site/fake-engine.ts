@@ -4,6 +4,7 @@ import type { Client } from "#sdk/client/client.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
 import type { RivuletRequestInit } from "#sdk/client/playback.ts";
+import { Switches, type SwitchOptions } from "#sdk/client/policy/switches.ts";
 import type { TabHints } from "#sdk/client/prefetch-hints.ts";
 import { addQuality, NO_QUALITY, type QualityStats } from "#sdk/client/quality/quality-stats.ts";
 import { planResponse, respond, unsatisfiable } from "#sdk/client/response.ts";
@@ -18,7 +19,7 @@ type Engine = Pick<
   | "stats"
   | "line"
   | "sharing"
-  | "setUpload"
+  | "setSwitches"
   | "stopSeeding"
   | "seedTrack"
   | "sizeOf"
@@ -117,8 +118,10 @@ export class FakeEngine implements Engine {
     else this.hints.delete(tab);
   }
 
-  setUpload(uploads: boolean): void {
-    this.sharing = { ...this.sharing, uploads };
+  setSwitches(...all: readonly SwitchOptions[]): void {
+    const switches = new Switches();
+    switches.set(...all);
+    this.sharing = { ...this.sharing, downloads: switches.peers, uploads: switches.peers && switches.upload };
   }
 
   async seedTrack(): Promise<void> {}

@@ -49,7 +49,7 @@ export class Client {
   readonly #logins = new Logins();
   readonly #qualityReader: QualityReader | undefined;
   readonly #quality: QualityLog;
-  readonly #upload = new UploadSwitch();
+  readonly #switches = new Switches();
   readonly #stoppedTitles = new Set<string | undefined>();
   readonly #hints = new Map<object, TabHints>();
   #ipfs: IpfsAccess | undefined;
@@ -62,7 +62,7 @@ export class Client {
   constructor(options: GivenOptions, environment: ClientEnvironment, plugins: InstanceParts["plugins"]) {
     this.#environment = environment;
     this.#options = options;
-    this.#upload.set(options.upload !== false);
+    this.#switches.set(options);
     this.#account = environment.account ?? new Account();
     this.#account.onChange = this.#statsChanged;
     this.#debug = new DebugLog(options.debug, environment.now);
@@ -77,7 +77,7 @@ export class Client {
       emitter: this.#emitter,
       account: this.#account,
       debug: this.#debug,
-      upload: this.#upload,
+      switches: this.#switches,
       stoppedTitles: this.#stoppedTitles,
       hints: this.#hints,
       statsChanged: this.#statsChanged,
@@ -170,8 +170,9 @@ export class Client {
     return this.#session?.sharing ?? { downloads: false, uploads: false, because: [] };
   }
 
-  setUpload(enabled: boolean): void {
-    this.#upload.set(enabled);
+  /** The choices of all tabs that use this engine. */
+  setSwitches(...all: readonly SwitchOptions[]): void {
+    this.#switches.set(...all);
   }
 
   /** `href`: the absolute URL of the playlist. */

@@ -111,6 +111,7 @@ const clientRules = (): readonly Rule[] => [
   flag("fileSwarms"),
   flag("shareBehindLogin"),
   ["debug", (given) => typeof given === "string", 'namespaces such as "origin, response", or "*"'],
+  flag("peers"),
   flag("upload"),
   [
     "seedWatched",

@@ -109,6 +109,8 @@ export interface RivuletOptions {
   readonly prefetchBytes?: number;
 
   // Upload limits
+  /** False: this page has no peers, and loads from the origin. `setPeers` changes it at run time. */
+  readonly peers?: boolean;
   /** False: this page never uploads. */
   readonly upload?: boolean;
   /**
@@ -189,6 +191,7 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   exclude: [],
   minBytes: 0,
   prefetchBytes: 8 * MIB,
+  peers: true,
   upload: true,
   seedWatched: false,
   maxConnections: 12,

@@ -7,24 +7,26 @@ import type { SegmentHolder } from "../client/media/segment-copy.ts";
 import type { GivenOptions, SearchOptions } from "../client/options.ts";
 import { pageNotes } from "../client/page-notes.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
-import { checkPlaylist, checkUpload } from "../client/policy/seeding-arguments.ts";
+import { checkPlaylist, checkSwitch } from "../client/policy/seeding-arguments.ts";
 import type { Sharing, SharingPolicy } from "../client/policy/sharing.ts";
+import type { SwitchOptions } from "../client/policy/switches.ts";
 import { type PrefetchHint, type PrefetchUrls, withNamed } from "../client/prefetch-hints.ts";
 import { checkMeasured, type PlayerState } from "../client/quality/measured-media.ts";
 import type { RivuletState } from "../client/session/lifecycle.ts";
 import { afterSetup } from "../client/setup-wait.ts";
 import type { RivuletStats } from "../client/stats/statistics.ts";
 import { abortWith, throwIfAborted } from "../platform/abort.ts";
-import { warnInConsole, warnOfDestroyed } from "../platform/console.ts";
+import { warnInConsole } from "../platform/console.ts";
 import { abortable } from "../platform/timers.ts";
 import { parseUrl } from "../platform/urls.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 import type { AwakePage, PageEngine, PageParts } from "./awake-page.ts";
+import type { BlockingCause } from "./blocking-cause.ts";
 
 /** What a `BaseRivulet` needs of its page. It stands in for the engine until one runs. */
 export interface PageVisit extends Pick<BaseRivulet, "stats" | "measure" | "stopSeeding">, SegmentHolder {
   /** Those that the next engine gets. */
-  readonly options: Pick<GivenOptions, "upload" | "authHeaders">;
+  readonly options: Pick<GivenOptions, "upload" | "peers" | "authHeaders">;
   /** What relative URLs are relative to now. */
   readonly pageUrl: string;
   readonly hasConsent: boolean;
@@ -42,8 +44,10 @@ export interface PageVisit extends Pick<BaseRivulet, "stats" | "measure" | "stop
   fetchSegment(url: string, init: RivuletRequestInit): Promise<Response>;
   /** The response for a segment that an earlier page has stored, while no engine runs. */
   readonly stored?: ((url: string, init: RivuletRequestInit) => Promise<Response | undefined>) | undefined;
-  /** Replaces the option `upload`. */
-  setUpload(enabled: boolean): void;
+  /** Replaces these options. */
+  setSwitches(switches: SwitchOptions): void;
+  /** Tells the site's owner why the page cannot share. */
+  explain(cause: BlockingCause): void;
   /** In place of `close`, when the page turns out to be unable to share. */
   fail(error: RivuletError): void;
   /** It still counts the segments that `hold` gets. */
@@ -59,7 +63,7 @@ export interface PageVisit extends Pick<BaseRivulet, "stats" | "measure" | "stop
  * The engine is loaded when there is a peer. Until then:
  * - `fetch` of a file, and the members that depend on a manifest or on the engine's state, start it;
  * - `on`, `prefetch`, `measure` and `keep` are queued for it;
- * - `setUpload` and `stopSeeding` apply without it;
+ * - `setPeers`, `setUpload` and `stopSeeding` apply without it;
  * - `fetch` of a segment goes to the origin, and the other members describe a page without peers.
  */
 export class BaseRivulet {
@@ -132,7 +136,7 @@ export class BaseRivulet {
       return ipfs ? ipfs(request ?? url, init) : visit.fetch(request ?? url, init);
     };
     if (playback && !playback.bytes) pageNotes().segment = { url, playback };
-    if (playback && this.#destroyed.signal.aborted) warnOfDestroyed();
+    if (playback && this.#destroyed.signal.aborted) visit.explain({ is: "destroyed" });
     this.#stoppedTitles.delete(playback?.playlist ?? "");
     if (!visit.hasConsent || this.#destroyed.signal.aborted) return send();
     const mayServe = visit.mayServe(request ?? url, init);
@@ -272,7 +276,7 @@ export class BaseRivulet {
   get sharing(): Sharing {
     const { hasConsent, options } = this.#visit;
     const because: SharingPolicy[] = hasConsent ? [] : ["consent"];
-    if (options.upload === false) because.push("upload");
+    for (const name of ["peers", "upload"] as const) if (options[name] === false) because.push(name);
     return this.#tab?.sharing ?? { downloads: false, uploads: false, because };
   }
 
@@ -282,8 +286,16 @@ export class BaseRivulet {
    * @throws RivuletError `bad-option`.
    */
   setUpload(enabled: boolean): void {
-    this.#visit.setUpload(checkUpload(enabled));
-    this.#tab?.setUpload(enabled);
+    this.#setSwitch("upload", enabled);
+  }
+
+  /**
+   * Switches peers off or on, in place of the option `peers`. Off closes the peer connections, and players continue from the
+   * origin. Tabs that share an engine have peers only while none of them has peers off.
+   * @throws RivuletError `bad-option`.
+   */
+  setPeers(enabled: boolean): void {
+    this.#setSwitch("peers", enabled);
   }
 
   /**
@@ -370,6 +382,11 @@ export class BaseRivulet {
 
   get #running(): PageEngine | undefined {
     return this.#tab?.state === "running" ? this.#tab : undefined;
+  }
+
+  #setSwitch(name: keyof SwitchOptions, enabled: boolean): void {
+    this.#visit.setSwitches({ [name]: checkSwitch(enabled) });
+    this.#tab?.setSwitches(this.#visit.options);
   }
 
   #wake(): Promise<AwakePage> {

@@ -4,6 +4,8 @@ import type { ErrorMessage } from "../protocol/signaling/index.ts";
 export type BlockingCause =
   /** The browser plays HLS itself, and there is no Service Worker. */
   | { readonly is: "native-playback" }
+  /** A player still uses the instance. */
+  | { readonly is: "destroyed" }
   | { readonly is: "refused"; readonly message: ErrorMessage }
   /** The socket could not be created, or the token function has thrown. */
   | { readonly is: "cannot-connect"; readonly error: unknown }

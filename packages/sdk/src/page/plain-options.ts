@@ -5,6 +5,7 @@ const PLAIN: Readonly<Record<string, RegExp>> = {
   signal: /string/,
   token: /string|function/,
   streamId: /function/,
+  peers: /boolean/,
   upload: /boolean/,
   seedWatched: /boolean/,
 };

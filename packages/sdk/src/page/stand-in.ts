@@ -59,6 +59,7 @@ export function standIn<Instance>({ prototype }: { readonly prototype: Instance 
     pausePrefetch: nothing,
     prefetch: nothing,
     prefetchFromEnd: nothing,
+    setPeers: nothing,
     setUpload: nothing,
     sizeOf: nothing,
     stopSeeding: nothing,

@@ -16,6 +16,7 @@ test("the privacy page lists every policy that can restrict sharing", () => {
     battery: true,
     cpu: true,
     bandwidth: true,
+    peers: true,
     upload: true,
     uploadSlots: true,
     maxUploadBytes: true,

@@ -1,10 +1,10 @@
 import { RivuletError } from "../../base/errors.ts";
 import { parseUrl } from "../../platform/urls.ts";
 
-/** A string such as "off" is truthy, and must not enable uploads. @throws RivuletError `bad-option`. */
-export function checkUpload(enabled: unknown): boolean {
+/** A string such as "off" is truthy, and must not switch anything on. @throws RivuletError `bad-option`. */
+export function checkSwitch(enabled: unknown): boolean {
   if (typeof enabled === "boolean") return enabled;
-  throw new RivuletError("bad-option", "setUpload takes true or false.");
+  throw new RivuletError("bad-option", "Pass true or false.");
 }
 
 /** Returns the absolute URL without its fragment, as players name it. @throws RivuletError `bad-option`. */

@@ -4,8 +4,8 @@ import type { VisitGroup } from "../../protocol/signaling/report.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Account } from "../stats/account.ts";
 import type { PageConditions } from "./page-conditions.ts";
+import type { Switches } from "./switches.ts";
 import { uploadLimits } from "./upload-limits.ts";
-import type { UploadSwitch } from "./upload-switch.ts";
 
 /** Whether a page currently exchanges data with peers, and what limits that. */
 export interface Sharing {
@@ -23,6 +23,7 @@ export type SharingPolicy =
   | "consent"
   | "cpu"
   | "bandwidth"
+  | "peers"
   | "upload"
   | "uploadSlots"
   | "maxUploadBytes"
@@ -59,7 +60,7 @@ export interface Policy {
 interface SharingParts {
   readonly conditions: PageConditions;
   readonly options: CheckedOptions;
-  readonly upload: UploadSwitch;
+  readonly switches: Switches;
   readonly account: Account;
   readonly policy: Policy;
 }
@@ -81,9 +82,9 @@ export function maySeed(parts: SharingParts): boolean {
   return parts.policy.seeds && ownLimits(parts).length === 0;
 }
 
-function ownLimits({ conditions, options, upload, account }: SharingParts): SharingPolicy[] {
-  return uploadLimits(
-    { ...options, upload: upload.isOn },
+function ownLimits({ conditions, options, switches, account }: SharingParts): SharingPolicy[] {
+  const because: SharingPolicy[] = uploadLimits(
+    { ...options, upload: switches.upload },
     {
       device: conditions,
       isBandwidthLow: conditions.isBandwidthLow,
@@ -91,4 +92,5 @@ function ownLimits({ conditions, options, upload, account }: SharingParts): Shar
       uploadedBytes: account.totals.uploadedBytes,
     },
   );
+  return switches.peers ? because : ["peers", ...because];
 }

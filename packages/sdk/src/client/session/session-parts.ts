@@ -12,7 +12,7 @@ import type { CheckedOptions } from "../options.ts";
 import type { PageStorage } from "../page-storage.ts";
 import type { PageConditions } from "../policy/page-conditions.ts";
 import type { Policy } from "../policy/sharing.ts";
-import type { UploadSwitch } from "../policy/upload-switch.ts";
+import type { Switches } from "../policy/switches.ts";
 import type { TabHints } from "../prefetch-hints.ts";
 import type { QualityLog } from "../quality/quality-log.ts";
 import type { Account } from "../stats/account.ts";
@@ -32,7 +32,7 @@ export interface InstanceParts {
   readonly account: Account;
   readonly quality: QualityLog;
   readonly logins: Logins;
-  readonly upload: UploadSwitch;
+  readonly switches: Switches;
   /** The playlists that were given to `stopSeeding`, and that no player has requested since. */
   readonly stoppedTitles: ReadonlySet<string | undefined>;
   /** By tab. */

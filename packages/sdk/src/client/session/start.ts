@@ -32,7 +32,7 @@ export async function startSession(
 ): Promise<Session> {
   const { options, environment } = parts;
   const hasher = environment.hasher();
-  const conditions = new PageConditions(environment.conditions(options));
+  const conditions = new PageConditions(environment.conditions(options), parts.switches);
   const hooks: Hooks[] = [];
   // Before anything is fetched: this throws in a browser without WebRTC.
   const transport = environment.transport({

@@ -6,7 +6,7 @@ import { downloadUnverified } from "../../client/manifest/manifest-loader.ts";
 import { serviceUrl } from "../../client/media/service-offer.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { SegmentQuery } from "../../content/segment-query.ts";
-import { warnInConsole } from "../../platform/console.ts";
+import { say, warnInConsole } from "../../platform/console.ts";
 import type { Identity } from "../../platform/crypto.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { hasOtherLoader, type Versioned } from "../../platform/other-release.ts";
@@ -18,6 +18,9 @@ import type { WelcomeMessage } from "../../protocol/signaling/index.ts";
 import { suggestRules } from "../../segments/token-hint.ts";
 import { notBesidePlaylist, notListed } from "../../segments/unlisted.ts";
 import type { BlockingCause } from "../blocking-cause.ts";
+
+const DESTROYED =
+  "A player uses a destroyed Rivulet, so nothing is shared. Destroy only the player, or call setPeers(false) to turn peers off.";
 
 /** See `Visit`. */
 interface BlockedVisit extends Versioned {
@@ -38,6 +41,8 @@ interface BlockedVisit extends Versioned {
 /** Reports a cause as the engine would: on the console, and as a `problem`. */
 export async function explain(cause: BlockingCause, visit: BlockedVisit): Promise<void> {
   if (hasOtherLoader(visit)) return;
+  // The video still plays, so nobody would notice.
+  if (cause.is === "destroyed") return say("destroyed", DESTROYED);
   const error = await errorOf(cause, visit);
   // An engine finds all others again.
   const isLeftToEngine = visit.isWanted && cause.is !== "native-playback";
@@ -46,7 +51,10 @@ export async function explain(cause: BlockingCause, visit: BlockedVisit): Promis
   visit.page.emitter.emit("problem", error);
 }
 
-async function errorOf(cause: BlockingCause, visit: BlockedVisit): Promise<RivuletError | undefined> {
+async function errorOf(
+  cause: Exclude<BlockingCause, { is: "destroyed" }>,
+  visit: BlockedVisit,
+): Promise<RivuletError | undefined> {
   switch (cause.is) {
     case "native-playback":
       return asProblem("segments-unlisted", nativePlayback());

@@ -60,7 +60,7 @@ export interface OriginOnly {
 }
 
 interface PresenceEvents {
-  /** What the page offers may have changed: with a welcome, a policy, the device's conditions, `setUpload` or `stopSeeding`, and once a minute. */
+  /** What the page offers may have changed: with a welcome, a policy, the device's conditions, a switch or `stopSeeding`, and once a minute. */
   offer: undefined;
   /** Any of the getters may have changed. */
   change: undefined;
@@ -120,7 +120,7 @@ export class Presence extends Emitter<PresenceEvents> {
 
   /** `off` announces nothing, and is compared with no other group. */
   get group(): VisitGroup {
-    return this.cause ? "off" : this.cohort.groupUnder(this.policy);
+    return this.cause || this.#options.peers === false ? "off" : this.cohort.groupUnder(this.policy);
   }
 
   /** Whether the page would upload to a peer. */
@@ -318,6 +318,8 @@ export class Presence extends Emitter<PresenceEvents> {
       this.#events.wake();
     }
     this.swarms.set(content, members || 1);
+    // Peers were switched off while the announce was in flight.
+    if (this.group === "off") this.send({ type: "leave", content });
     this.emit("change", undefined);
   }
 

@@ -1,6 +1,7 @@
 import { RivuletError, toPlain } from "../../base/errors.ts";
 import type { Client } from "../../client/client.ts";
 import type { RivuletEvents } from "../../client/events.ts";
+import type { SwitchOptions } from "../../client/policy/switches.ts";
 import type { Load } from "../../platform/loads.ts";
 import type { AddedManifests } from "./added-manifests.ts";
 import type { EngineCall, FollowerMessage, LeaderMessage } from "./messages.ts";
@@ -10,7 +11,7 @@ interface FollowerConnectionParts {
   readonly engine: Client;
   readonly manifests: AddedManifests;
   readonly onLoads: (loads: readonly Load[]) => void;
-  readonly onUpload: (enabled: boolean) => void;
+  readonly onSwitches: (switches: SwitchOptions) => void;
   readonly onGone: () => void;
 }
 
@@ -24,7 +25,7 @@ export class FollowerConnection {
 
   constructor(
     channelName: string,
-    { engine, manifests, onLoads, onUpload, onGone }: FollowerConnectionParts,
+    { engine, manifests, onLoads, onSwitches, onGone }: FollowerConnectionParts,
   ) {
     this.#engine = engine;
     this.#channel = new BroadcastChannel(channelName);

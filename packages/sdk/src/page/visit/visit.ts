@@ -13,6 +13,7 @@ import { removeFromWatchList } from "../../client/media/watch-list.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { pageStorage } from "../../client/page-storage.ts";
 import { isVideoSegment, type RivuletRequestInit, type SegmentDetails } from "../../client/playback.ts";
+import type { SwitchOptions } from "../../client/policy/switches.ts";
 import type { PlayerState } from "../../client/quality/measured-media.ts";
 import { setupWaitMs } from "../../client/setup-wait.ts";
 import { warnInConsole } from "../../platform/console.ts";
@@ -188,8 +189,8 @@ export abstract class Visit extends VisitState implements PageVisit {
     this.quality.measure(media, player);
   }
 
-  setUpload(upload: boolean): void {
-    Object.assign(this.options, { upload });
+  setSwitches(switches: SwitchOptions): void {
+    Object.assign(this.options, switches);
     this.waiting?.presence.announceAll();
   }
 

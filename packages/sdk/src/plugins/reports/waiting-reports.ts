@@ -27,7 +27,7 @@ export const start: StartWaiting = (visit, { presence, swarms }) => {
   // What arrives once there is a peer is left to the engine, which knows better why it came from the origin.
   const count = () => {
     if (presence.isPending || visit.isWanted) return;
-    const reason = reasonOf(presence);
+    const reason = visit.options.peers === false ? "visitor-policy" : reasonOf(presence);
     // Without a swarm, the manifest has not loaded yet.
     for (const timing of requests && presence.swarms.size > 0 ? requests.timings.slice(nextTiming) : []) {
       const { name: url, decodedBodySize: decodedBytes = 0 } = timing;

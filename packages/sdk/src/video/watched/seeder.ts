@@ -31,7 +31,7 @@ export class WatchedSeeder {
   readonly #stops: readonly (() => void)[];
 
   constructor(parts: SeederParts) {
-    const { environment, sources, offer, upload, conditions, policy } = parts;
+    const { environment, sources, offer, conditions, policy } = parts;
     this.#parts = parts;
     this.titles = new WatchedTitles({
       ...parts,
@@ -50,7 +50,6 @@ export class WatchedSeeder {
     this.#stops = [
       () => clearInterval(timer),
       () => offer.listeners.delete(onWelcome),
-      upload.on("change", review),
       conditions.onChange(review),
       policy.onChange(review),
     ];
