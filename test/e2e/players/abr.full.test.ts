@@ -20,14 +20,14 @@ const LAST_BEFORE_DROP = 14;
 /** The longest come first. */
 const SITUATIONS: Readonly<Record<string, Situation>> = {
   "a drop in bandwidth": {
-    title: usual,
+    title: long,
     kbit: FAST,
-    held: [{ title: usual, kbit: HIGH, last: LAST_BEFORE_DROP }],
+    held: [{ title: long, kbit: HIGH, last: LAST_BEFORE_DROP }],
     // After the drop, the buffer lasts for one segment at HIGH, and not for two.
     options: { bufferSeconds: 26 },
     begin: (viewing) => viewing.dropAt(LAST_BEFORE_DROP + 1, HIGH / 4),
-    change: (viewing) => viewing.waitForSegment(usual, LAST_BEFORE_DROP),
-    settling: 3,
+    change: (viewing) => viewing.waitForSegment(long, LAST_BEFORE_DROP),
+    settling: 6,
     compared: 2,
   },
   '"Auto" after a manual choice': {

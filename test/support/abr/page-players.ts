@@ -17,7 +17,10 @@ declare const window: {
 export interface PlayerSettings {
   /** The buffer target. Default: the player's own. */
   readonly bufferSeconds?: number;
-  /** Leaves less to chance: Shaka Player decides every second instead of every 8, and Video.js starts at 1 Mbit/s instead of 4. */
+  /**
+   * Leaves less to chance: Shaka Player decides every second instead of every 8, dash.js replaces no buffered segment, and
+   * Video.js starts at 1 Mbit/s instead of 4.
+   */
   readonly isRepeatable?: boolean;
 }
 
@@ -65,12 +68,13 @@ const createShaka: Create = async (video, { isRepeatable }) => {
   };
 };
 
-const createDash: Create = async (video) => {
+const createDash: Create = async (video, { isRepeatable }) => {
   const player = window.dashjs.MediaPlayer().create();
   if (window.Rivulet)
     (await import("#sdk/video/players/dash.ts")).rivuletDash(player, window.Rivulet.current);
   // Its default clock is a public server.
   player.updateSettings({ streaming: { utcSynchronization: { enabled: false } } });
+  if (isRepeatable) player.updateSettings({ streaming: { buffer: { fastSwitchEnabled: false } } });
   return {
     load: (url) => player.initialize(video, url, true),
     setBuffer: (seconds) =>

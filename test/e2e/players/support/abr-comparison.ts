@@ -32,6 +32,7 @@ export const STEADY: PlayOptions = { bufferSeconds: 20, startSeconds: 6, isRepea
 export async function compareWithPlain(folder: string, player: Player, situation: Situation): Promise<void> {
   const { title, later = [], kbit, firstByteMs, held, settling, compared, offload } = situation;
   const titles = [title, ...later];
+  using turn = await turnToStart();
   await using shared = await openViewing({ folder, player, kbit, firstByteMs, held });
   await using plain = await openViewing({ folder, player, kbit, firstByteMs, held: undefined });
   const inBoth = <Value>(run: (viewing: Viewing) => Promise<Value>) => Promise.all([run(shared), run(plain)]);
@@ -41,6 +42,7 @@ export async function compareWithPlain(folder: string, player: Player, situation
     await viewing.waitForSegment(title, 1);
     await situation.begin?.(viewing);
   });
+  turn.dispose();
   const { peerBytes } = await shared.until(
     (seen) => seen.peerBytes > 0 || reached(seen, title) === title.segments,
   );
@@ -79,6 +81,19 @@ export async function compareWithPlain(folder: string, player: Player, situation
   if (held.some((one) => judged.includes(one.title) && (one.last ?? end) >= last))
     assert.ok(offloadOf(comparedOf(beside)) > 0.01, `The peer has delivered none of these. ${told}`);
   if (offload) assert.ok(saved >= offload, `Too little offload. ${told}`);
+}
+
+let lastStart: Promise<unknown> = Promise.resolve();
+
+/** A start takes most of a comparison's CPU time, so concurrent ones start in turn. */
+async function turnToStart(): Promise<DisposableStack> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const previous = lastStart;
+  lastStart = promise;
+  await previous;
+  const turn = new DisposableStack();
+  turn.defer(resolve);
+  return turn;
 }
 
 /** "150 from 1, 500 from 3" */
