@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ResponsePace } from "../test-origin-pace.ts";
 
-/** Each block costs the server and the browser CPU time. */
-const BLOCK_BYTES = 16_384;
+/** Small blocks cost CPU time. Long ones distort the estimate of a player that leaves out the first. */
+const MAX_BLOCK_BYTES = 16_384;
+const MAX_BLOCK_MS = 200;
 /** After a late timer, a response makes up for at most this much. */
 const CATCH_UP_MS = 500;
 
@@ -21,7 +22,7 @@ export class Link {
   pace(): ResponsePace {
     let catchUpMs = 0;
     return {
-      blockBytes: BLOCK_BYTES,
+      blockBytes: Math.min(MAX_BLOCK_BYTES, Math.floor((this.kbit * MAX_BLOCK_MS) / 8)),
       latency: (signal) => sleep(this.#firstByteMs, undefined, { signal }),
       take: async (bytes, signal) => {
         const now = performance.now();
