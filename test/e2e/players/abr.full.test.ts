@@ -27,7 +27,8 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     options: { bufferSeconds: 26 },
     begin: (viewing) => viewing.dropAt(LAST_BEFORE_DROP + 1, HIGH / 4),
     change: (viewing) => viewing.waitForSegment(long, LAST_BEFORE_DROP),
-    settling: 6,
+    carriedKbit: LOW,
+    settling: 3,
     compared: 2,
   },
   '"Auto" after a manual choice': {
@@ -64,6 +65,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     // No buffer gets full: a player that stops loading would leave the others more than their share.
     change: (viewing) =>
       Promise.all(channels.map((one) => viewing.play(one, { ...STEADY, bufferSeconds: 120 }))),
+    carriedKbit: 180,
     settling: 7,
     compared: 4,
   },

@@ -22,6 +22,8 @@ export interface Situation {
   /** After the change, so many segments may differ, and the next `compared` count: of the later titles if there are any. */
   readonly settling: number;
   readonly compared: number;
+  /** The best rendition that the link carries in the end. A player's brief try of a better one is chance, and counts as this. */
+  readonly carriedKbit?: number;
   /** The least offload over all segments, by the CDN's log. */
   readonly offload?: number;
 }
@@ -31,6 +33,7 @@ export const STEADY: PlayOptions = { bufferSeconds: 20, startSeconds: 6, isRepea
 /** Asserts that the viewer beside the peer has no more stalls than the other, and at least 0.97 times its bit rate. */
 export async function compareWithPlain(folder: string, player: Player, situation: Situation): Promise<void> {
   const { title, later = [], kbit, firstByteMs, held, settling, compared, offload } = situation;
+  const { carriedKbit = Number.POSITIVE_INFINITY } = situation;
   const titles = [title, ...later];
   using turn = await turnToStart();
   await using shared = await openViewing({ folder, player, kbit, firstByteMs, held });
@@ -67,7 +70,7 @@ export async function compareWithPlain(folder: string, player: Player, situation
     seen.segments.filter(
       (one) => judged.some(({ name }) => name === one.title) && one.number >= first && one.number <= last,
     );
-  const kbitOf = (seen: Seen) => mean(comparedOf(seen).map(({ kbit }) => kbit));
+  const kbitOf = (seen: Seen) => mean(comparedOf(seen).map(({ kbit }) => Math.min(kbit, carriedKbit)));
   const offloadOf = (segments: Seen["segments"]) =>
     1 -
     sum(segments.map((one) => shared.cdnBytes(one.title, one.number))) /
