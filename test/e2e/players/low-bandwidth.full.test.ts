@@ -21,6 +21,8 @@ declare const window: { readonly observer: Observer };
 
 /** No link carries a rendition of this bit rate. */
 const TOO_HIGH = 1e14;
+/** Three times the bit rate of the segments, which leaves less than 2 Mbit/s. */
+const SLOW_BYTES_PER_SECOND = 300_000;
 const NAMES = Array.from({ length: 6 }, (_, at) => `${at}.ts`);
 const SEGMENTS = NAMES.map((_, at) => tsSegment(at, 200_000));
 const NO_LAZY_WAIT = `<script>
@@ -61,6 +63,7 @@ test("a viewer without bandwidth to spare sends the plain player's requests, loa
   const plain = await watch("");
   const peer = await watch(tags, true);
   await waitForStats(peer.viewer, ({ originReasons }) => (originReasons?.alone ?? 0) > 0);
+  cdn.pace.bytesPerSecond = SLOW_BYTES_PER_SECOND;
   // Its first segment outlasts the wait for a lazy start, which begins when it learns of the peer and wakes it.
   const release = withhold(cdn, (path) => path.endsWith("/0.ts"));
   const watching = watch(NO_LAZY_WAIT + tags);
@@ -95,7 +98,7 @@ const SCRIPTS = {
 } as const;
 
 for (const [player, script] of Object.entries(SCRIPTS) as [keyof typeof SCRIPTS, string][])
-  test(`${player} names the bit rate of its best rendition, while it plays a lower one`, async (t) => {
+  test(`${player} names the bit rate of its highest rendition, while it plays a lower one`, async (t) => {
     const stage = await openStage({ sizes: {}, files: mediaFiles() });
     t.after(() => stage.close());
     const put = (path: string, text: string | Buffer) => stage.origin.files.set(path, Buffer.from(text));

@@ -86,6 +86,20 @@ test("a TV uploads unless it reports a metered connection", () => {
   }
 });
 
+test("a TV has no peers if even its best run of a loop is slow, and that holds for the page", (t) => {
+  const becauseAfter = (navigator: object, ...runsMs: number[]) => {
+    const readings = runsMs.flatMap((ms) => [0, ms]);
+    t.mock.method(performance, "now", () => readings.shift() ?? 0);
+    const { because, sharingLimit } = conditionsOf(navigator);
+    return [...because, sharingLimit];
+  };
+  const [slow, fast] = [{ userAgent: TVS.lg }, { userAgent: TVS.lg }];
+  assert.deepEqual(becauseAfter(slow, 50, 50, 50, 50, 50), ["cpu", "no-peers"]);
+  assert.deepEqual(becauseAfter(slow, 1), ["cpu", "no-peers"]);
+  assert.deepEqual(becauseAfter(fast, 50, 50, 50, 50, 1), ["none"]);
+  assert.deepEqual(becauseAfter({ userAgent: "Chrome" }, 50, 50, 50, 50, 50), ["none"]);
+});
+
 test("a phone whose app has TV in its name still counts as metered", () => {
   const userAgent = "Mozilla/5.0 (iPhone; CPU iPhone OS 17_0 like Mac OS X) Mobile/15E148 SmartTVGuide/2.1";
   assert.deepEqual(conditionsOf({ userAgent, maxTouchPoints: 5 }).because, ["metered"]);

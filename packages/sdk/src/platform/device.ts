@@ -18,17 +18,18 @@ const TURNS = 200_000;
 const MAX_LOOP_MS = 5;
 /** The best run counts: the first ones are not compiled yet, and any may be interrupted. */
 const RUNS = 5;
-let isSlow: boolean | undefined;
+/** A page's scripts must agree. */
+const SLOW = Symbol.for("rivulet slow");
 
 /** A TV runs the engine on its main thread, beside the player. */
-export function isSlowTv(device: DeviceLike): boolean {
+export function isSlowTv(device: DeviceLike & { [SLOW]?: boolean }): boolean {
   if (!isTv(device)) return false;
-  isSlow ??= Array.from({ length: RUNS }).every(() => {
+  device[SLOW] ??= Array.from({ length: RUNS }).every(() => {
     const startedAt = performance.now();
     for (let turn = 0; turn < TURNS; turn++) Math.random();
     return performance.now() - startedAt > MAX_LOOP_MS;
   });
-  return isSlow;
+  return device[SLOW];
 }
 
 /** A TV counts whatever it reports: it has 1 to 1.5 GB for the system, the decoder and all apps, and ends one that takes too much. */
