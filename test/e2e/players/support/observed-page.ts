@@ -1,5 +1,6 @@
 // Runs a player, and records what the page's code can see of it. It runs in the page.
 import { ref } from "@vue/reactivity";
+import { isVideoSegment } from "#sdk/client/playback.ts";
 import type { SegmentSource } from "#sdk/video/players/hls.ts";
 import { PLAYERS, type Running } from "./observed-players.ts";
 
@@ -29,7 +30,7 @@ export interface Observed {
   readonly uncaught: readonly string[];
   /** The playlists that requests to the source `recording` have named. */
   readonly playlists: readonly string[];
-  /** Likewise, their values of `playback.topBitrate`. */
+  /** Likewise, the values of `playback.topBitrate` for video. */
   readonly topBitrates: readonly number[];
 }
 
@@ -59,7 +60,8 @@ const SOURCES = {
   recording: () => ({
     ...fetching((url, init) => {
       for (const set of [playlists, prefetching]) set.add(String(init?.playback?.playlist));
-      if (init?.playback?.topBitrate) topBitrates.add(init.playback.topBitrate);
+      const { playback } = init ?? {};
+      if (playback?.topBitrate && isVideoSegment(playback)) topBitrates.add(playback.topBitrate);
       return fetch(url, init);
     }),
     pausePrefetch: (playlist) => void prefetching.delete(String(playlist)),
