@@ -225,7 +225,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "count-whole-downlink": [
       "../client/bandwidth/bandwidth-estimator.ts",
-      ", «this.originAlone», undisturbed",
+      "Math.min(«this.originAlone», this.#proven)",
       "0",
       "live-traces",
     ],

@@ -158,6 +158,26 @@ test("beside a full origin, peers raise the estimate at once, until they have be
   assert.equal(rate(), 100_000);
 });
 
+test("peers that send beside the origin make up for what they take from it, and add nothing", () => {
+  const { estimator, now, respond, during, origin, rate } = estimating();
+  const together = (fromOrigin: number, fromPeers: number) => {
+    estimator.onEvent({ type: "uploaded", peer: peerNo(1), bytes: 1 });
+    estimator.originResponded(now());
+    during(400, fromOrigin, (bytes) => {
+      estimator.peersSent(fromPeers / 100);
+      origin(bytes);
+    });
+    estimator.originEnded();
+  };
+  // Beside a full origin, the rate from before an upload does not count.
+  estimator.headroom.isOriginFull = true;
+  respond(400, 100_000);
+  together(60_000, 40_000);
+  assert.equal(rate(), 100_000);
+  together(100_000, 500_000);
+  assert.equal(rate(), 100_000);
+});
+
 test("slower peers do not lower the estimate", () => {
   const { respond, during, peers, rate } = estimating();
   respond(1000, 900_000);
