@@ -218,6 +218,9 @@ test("what the viewer's own uploads cost the origin lowers only the fallback's r
   assert.ok((estimator.origin?.bytesPerSecond ?? 0) < 600_000);
   whileUploading(300_000);
   assert.deepEqual([rate() < 400_000, estimator.headroom.isLow], [true, true]);
+  whileUploading(550_000);
+  estimator.segmentEnded(segment, true);
+  assert.ok(rate() < 600_000, "nor after a late segment");
 });
 
 test("beside a full origin, peers that cannot be measured again count with their best rate", () => {

@@ -69,7 +69,7 @@ export class SegmentHistory {
       // Players abandon a slow segment before its budget ends.
       const isLate = ms > Math.max(MIN_LATE_MS, loadedBytes < lengthBytes ? budgetMs / 2 : budgetMs);
       swarm.loaded((loadedBytes * second) / ms, reliesOnPeers && isLate, now + ms);
-      this.#bandwidth.segmentEnded(segment);
+      this.#bandwidth.segmentEnded(segment, isLate);
     };
     return { facts, took };
   }
