@@ -52,11 +52,11 @@ test("arrivals do not make the origin full, nor does a steady share of slow view
   }
 });
 
-test("a run of slow viewers in a fast audience shows a full origin for 30 s, but not one that repeats itself", () => {
+test("a run of slow newcomers in a fast audience shows a full origin for 30 s", () => {
   const { announce } = audience();
   for (let n = 0; n < 50; n++) announce(n, false);
   assert.deepEqual(
-    [50, 50, 50, 51, 51, 52].map((n) => announce(n, true)),
+    [50, 50, 50, 51, 51, 52].map((n) => announce(n, true, { afterMs: 100 })),
     [false, false, false, false, false, true],
   );
   assert.deepEqual(
@@ -65,9 +65,13 @@ test("a run of slow viewers in a fast audience shows a full origin for 30 s, but
   );
 });
 
-test("slow viewers who follow a few fast ones are no such run", () => {
+test("slow viewers who come one by one are no such run, nor are viewers whose links vary", () => {
+  const steady = audience();
+  const told = Array.from({ length: 12 }, (_, n) => steady.announce(n, n >= 4, { afterMs: 1500 }));
+  assert.ok(!told.includes(true));
   const { announce } = audience();
-  assert.ok(!Array.from({ length: 12 }, (_, n) => announce(n, n >= 4)).includes(true));
+  for (let n = 0; n < 50; n++) announce(n, false);
+  assert.ok(![0, 1, 2, 3, 4].map((n) => announce(n, true, { afterMs: 100 })).includes(true));
 });
 
 test("a slow viewer in a site group is told to use its peers, and does not count for the others", () => {

@@ -2,9 +2,13 @@
 const MIN_BLAMING = 3;
 /** Up to this share, viewers who find the origin slow are limited by their own links. */
 const MAX_BLAMING_SHARE = 3 / 4;
-/** The latest findings count once they are this many times likelier beside a full origin than in the audience so far. */
-const ALARM = Math.log(1000);
-/** Peers relieve the origin at once, so later findings are good while its cause lasts. */
+/** The share of newcomers who find a full origin slow. */
+const FULL_SHARE = 0.95;
+/** The odds that raise the alarm, for each member: a larger audience has more chances of a false one. */
+const ODDS_PER_MEMBER = 10;
+/** The score falls by 1 in this time, so slow viewers who come one by one raise no alarm. */
+const LEAK_MS = 2000;
+/** Peers relieve the origin at once, so later findings are good while the cause lasts. */
 const ALARM_MS = 30_000;
 
 /** Tells a full origin from slow links, by how many members of a swarm blame it. */
@@ -13,6 +17,7 @@ export class OriginCensus {
   #blaming = 0;
   /** A log-likelihood ratio. */
   #score = 0;
+  #joinedAt = Number.NEGATIVE_INFINITY;
   #alarmAt = Number.NEGATIVE_INFINITY;
 
   get size(): number {
@@ -21,7 +26,8 @@ export class OriginCensus {
 
   isFull(now: number): boolean {
     const areEnough = this.#blaming >= MIN_BLAMING;
-    if (areEnough && this.#score >= ALARM) [this.#score, this.#alarmAt] = [0, now];
+    if (areEnough && this.#score >= Math.log(ODDS_PER_MEMBER * this.size))
+      [this.#score, this.#alarmAt] = [0, now];
     return now < this.#alarmAt + ALARM_MS || (areEnough && this.#blaming > MAX_BLAMING_SHARE * this.size);
   }
 
@@ -31,12 +37,14 @@ export class OriginCensus {
   }
 
   /**
-   * A member has a new finding, which is not counted yet. Earlier viewers get most from peers, and are the last to measure that the
-   * origin has become full. So a CUSUM test (Page 1954) looks for a rise in the share of those who blame it.
+   * A member's first finding, which is not counted yet. Earlier viewers get most from peers, and are the last to measure that the
+   * origin has become full. So a CUSUM test (Page 1954) looks for a rise in the share of newcomers who blame it.
    */
-  found(blamesOrigin: boolean): void {
-    const usual = Math.min(MAX_BLAMING_SHARE, (this.#blaming + 1) / (this.size + 2));
-    const odds = blamesOrigin ? MAX_BLAMING_SHARE / usual : (1 - MAX_BLAMING_SHARE) / (1 - usual);
-    this.#score = Math.max(0, this.#score + Math.log(odds));
+  found(blamesOrigin: boolean, joinedAt: number): void {
+    const usual = Math.min(FULL_SHARE, (this.#blaming + 1) / (this.size + 2));
+    const odds = blamesOrigin ? FULL_SHARE / usual : (1 - FULL_SHARE) / (1 - usual);
+    const leak = Math.max(0, joinedAt - this.#joinedAt) / LEAK_MS;
+    this.#joinedAt = Math.max(this.#joinedAt, joinedAt);
+    this.#score = Math.max(0, Math.max(0, this.#score - leak) + Math.log(odds));
   }
 }

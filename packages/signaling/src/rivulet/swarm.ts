@@ -195,9 +195,9 @@ export class Swarm {
 
   put(member: Member): void {
     const finding = findingOf(member);
-    const isNew = finding !== this.#members.get(member.peer)?.blamesOrigin;
+    const isFirst = this.#members.get(member.peer)?.blamesOrigin === undefined;
     this.remove(member.peer);
-    if (isNew && finding !== undefined) this.origin.found(finding);
+    if (isFirst && finding !== undefined) this.origin.found(finding, member.since);
     this.#members.set(member.peer, member);
     this.#count(member, 1);
     if (member.gate?.isBarred) return;

@@ -27,7 +27,10 @@ function estimating() {
     estimator.originEnded();
   };
   const rate = () => Math.round(estimator.estimate?.bytesPerSecond ?? 0);
-  return { estimator, now: () => now, wait, during, origin, peers, respond, rate };
+  const connect = (count: number) => {
+    for (let n = 1; n <= count; n++) estimator.onEvent({ type: "peer-connected", peer: peerNo(n) });
+  };
+  return { estimator, connect, now: () => now, wait, during, origin, peers, respond, rate };
 }
 
 test("there is no estimate before any data arrived", () => {
@@ -119,13 +122,16 @@ test("the origin's time to first byte is smoothed over its responses, and peers 
   assert.equal(alone.estimator.estimate?.firstByteMs, 0);
 });
 
-test("faster peers count only beside a full origin, and as at most four times its rate", () => {
-  const { estimator, respond, during, peers, rate } = estimating();
+test("faster peers count only beside a full origin, and with at most its rate for each peer", () => {
+  const { estimator, respond, during, peers, rate, connect } = estimating();
+  connect(3);
   respond(1000, 100_000);
   during(1000, 300_000, peers);
   assert.equal(rate(), 100_000);
   estimator.headroom.isOriginFull = true;
-  assert.equal(rate(), 400_000);
+  assert.equal(rate(), 300_000);
+  connect(5);
+  assert.equal(rate(), 450_000);
 });
 
 test("downloads of several players show the whole link, and each can expect what the others leave", () => {
@@ -142,20 +148,20 @@ test("downloads of several players show the whole link, and each can expect what
 });
 
 test("beside a full origin, peers raise the estimate at once, until they have been silent for a minute, or have left", () => {
-  const { estimator, respond, during, peers, rate, wait } = estimating();
+  const { estimator, connect, respond, during, peers, rate, wait } = estimating();
   estimator.headroom.isOriginFull = true;
   respond(1000, 100_000);
   assert.equal(estimator.estimate?.hasPeers, false);
-  during(1000, 200_000, peers);
-  assert.deepEqual([rate(), estimator.origin?.bytesPerSecond], [300_000, 100_000]);
+  connect(2);
+  during(1000, 120_000, peers);
+  assert.deepEqual([rate(), estimator.origin?.bytesPerSecond], [180_000, 100_000]);
   wait(60_000);
   assert.equal(rate(), 100_000);
-  during(1000, 200_000, peers);
-  for (const n of [1, 2]) estimator.onEvent({ type: "peer-connected", peer: peerNo(n) });
+  during(1000, 120_000, peers);
   estimator.onEvent({ type: "peer-disconnected", peer: peerNo(1), reason: "left" });
-  assert.deepEqual([rate(), estimator.estimate?.hasPeers], [300_000, true]);
+  assert.deepEqual([estimator.ofPeers, estimator.estimate?.hasPeers], [180_000, true]);
   estimator.onEvent({ type: "peer-disconnected", peer: peerNo(2), reason: "left" });
-  assert.equal(rate(), 100_000);
+  assert.equal(estimator.ofPeers, 0);
 });
 
 test("peers that send beside the origin make up for what they take from it, and add nothing", () => {
@@ -186,8 +192,9 @@ test("slower peers do not lower the estimate", () => {
 });
 
 test("a live viewer's uploads stand in for the peers' rate until that is measured", () => {
-  const { estimator, now, respond, during, peers, rate } = estimating();
+  const { estimator, connect, now, respond, during, peers, rate } = estimating();
   estimator.headroom.isOriginFull = true;
+  connect(3);
   respond(1000, 200_000);
   during(1000, 400_000, (bytes) => estimator.swarm.uploaded(bytes, 10, now()));
   assert.equal(rate(), 600_000);
@@ -202,7 +209,7 @@ test("the estimate follows a sharp drop within a second", () => {
   assert.equal(rate(), 62_500);
 });
 
-test("what the viewer's own uploads cost the origin lowers only the fallback's rate, while that keeps up with playback", () => {
+test("what the viewer's own uploads cost the origin lowers only the fallback's rate, until the link drops or a segment is late", () => {
   const { estimator, respond, rate } = estimating();
   const segment = { dueInMs: 0, durationMs: 4000, lengthBytes: 2_000_000 };
   const whileUploading = (bytesPerSecond: number) => {
@@ -213,14 +220,14 @@ test("what the viewer's own uploads cost the origin lowers only the fallback's r
     estimator.segmentEnded(segment);
   };
   respond(1000, 3_000_000);
-  whileUploading(550_000);
-  assert.deepEqual([rate(), estimator.headroom.isLow], [3_000_000, false]);
-  assert.ok((estimator.origin?.bytesPerSecond ?? 0) < 600_000);
   whileUploading(300_000);
-  assert.deepEqual([rate() < 400_000, estimator.headroom.isLow], [true, true]);
-  whileUploading(550_000);
+  assert.deepEqual([rate(), estimator.headroom.isLow], [3_000_000, false]);
+  assert.ok((estimator.origin?.bytesPerSecond ?? 0) < 400_000);
+  whileUploading(100_000);
+  assert.deepEqual([rate() < 150_000, estimator.headroom.isLow], [true, true]);
+  whileUploading(300_000);
   estimator.segmentEnded(segment, true);
-  assert.ok(rate() < 600_000, "nor after a late segment");
+  assert.ok(rate() < 400_000);
 });
 
 test("beside a full origin, peers that cannot be measured again count with their best rate", () => {

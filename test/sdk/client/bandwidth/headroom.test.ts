@@ -32,8 +32,9 @@ for (const [name, segment, needed] of [
   ["2.2 times the segments, if the player names no ladder", segmentOf(1, 0), 2.2],
 ] as const)
   test(`a viewer shares from ${name}, and goes on down to nine tenths of that`, () => {
-    const rates = [0.99, 0.99, 1.01, 0.91, 0.89, 0.99].map((share) => share * needed);
-    assert.deepEqual(shares(segment, rates), [false, false, true, true, false, false]);
+    const rates = [0.99, 0.99, 1.01, 1.01, 0.91, 0.89, 0.99].map((share) => share * needed);
+    const [, below, , ...rest] = shares(segment, rates);
+    assert.deepEqual([below, ...rest], [false, true, true, false, false]);
   });
 
 test("nothing is known before a video segment with a duration", () => {
@@ -44,18 +45,25 @@ test("nothing is known before a video segment with a duration", () => {
 });
 
 test("a player's first segment counts as HD video, because it may switch up", () => {
-  assert.deepEqual(shares(segmentOf(0.3, 16), [5.6, 5.6]), [false, true]);
+  assert.deepEqual(shares(segmentOf(0.3, 16), [5.6, 5.6, 5.6]), [false, false, true]);
   assert.deepEqual(shares(segmentOf(0.3, 16), [5.8]), [true]);
 });
 
-test("a viewer waits until the measured rate has stopped rising, unless it is beyond the ladder", () => {
-  assert.deepEqual(shares(segmentOf(0.3, 16), [0.5, 2, 3, 3.3, 6]), [false, false, false, true, true]);
+test("a viewer waits until the measured rate has stopped rising and its player has stayed, unless it is beyond the ladder", () => {
+  assert.deepEqual(shares(segmentOf(0.3, 16), [0.5, 2, 3, 3.3, 3.4, 6]), [
+    false,
+    false,
+    false,
+    false,
+    true,
+    true,
+  ]);
   assert.deepEqual(shares(segmentOf(0.3, 1), [0.5, 2.3]), [false, true]);
 });
 
 test("after a minute from peers, a player that a faster link could change measures the origin again", () => {
   const minute = Array(17).fill(10);
-  assert.deepEqual(shares(segmentOf(2, 16), [...minute, 10.1]).slice(-3), [true, false, true]);
+  assert.deepEqual(shares(segmentOf(2, 16), [...minute, 10.1, 10.2]).slice(-4), [true, false, false, true]);
   assert.ok(!shares(segmentOf(2, 4), minute).includes(false));
 });
 
@@ -119,6 +127,15 @@ test("beside a full origin, a viewer whose peers are no faster blames its own li
   let segments = 0;
   for (; headroom.isLow && segments < 100; segments++) headroom.measured(SEGMENT, 0, 100_000);
   assert.equal(segments, 64);
+});
+
+test("beside a full origin, peers that are no faster stay while they are well ahead of playback", () => {
+  const headroom = besideFullOrigin();
+  const isLowWith = (peers: number) => {
+    headroom.measured(SEGMENT, 0, 150_000, peersAt(peers));
+    return headroom.isLow;
+  };
+  assert.deepEqual([150_000, 149_000].map(isLowWith), [false, true]);
 });
 
 test("beside a full origin, a viewer whose peers have once been faster stays with them while they are slow", () => {

@@ -16,7 +16,7 @@ const STAY_SHARE = 0.9;
 /** While the measured rate grows by this factor, or once it is this old, the player may not have the true one. */
 const RISING = 1.15;
 const STALE_MS = 1 * minute;
-/** Beside a full origin, peers have to be this many times as fast as it is. Otherwise the link limits both. */
+/** Beside a full origin, peers have to be this many times as fast as it is, or as playback. Otherwise the link limits both. */
 const PEERS_RATIO = 1.5;
 /** After so many segments they get another try. */
 const RETRY_SEGMENTS = 64;
@@ -48,9 +48,11 @@ export class Headroom {
   #origin = 0;
   /** How much was played since that rate was measured. */
   #ageMs = 0;
+  /** The previous segment had room too, at a true rate. A player that stays in its rendition then has chosen it. */
+  #wasSteady = true;
   /** The link has at some time carried more than the origin sends now. */
   #isLinkProven = false;
-  /** While peers were no faster than the origin: the segments until they get another try. */
+  /** After peers were too slow: the segments until they get another try. */
   #untilRetry = 0;
   #mayTry = false;
   /** The origin has been slower than the rendition that was played, so a player without peers stalls too. */
@@ -84,12 +86,15 @@ export class Headroom {
     const aboveLadder = share * LIVE_RATIO * top;
     const isOriginFast = origin >= Math.min(aboveLadder, share * need);
     const arePeersFast = (peers?.expected ?? 0) >= aboveLadder;
-    const isSettled = !isRising && this.#ageMs <= STALE_MS;
-    this.#hasRoom = origin >= aboveLadder || (isSettled && (isOriginFast || arePeersFast));
+    const isFresh = this.#ageMs <= STALE_MS;
+    const isSteady = isOriginFast && isFresh && !isRising;
+    this.#hasRoom = origin >= aboveLadder || (isSteady && this.#wasSteady) || (arePeersFast && isFresh);
+    this.#wasSteady = isSteady;
 
-    const isTried = peers !== undefined && !isLow;
-    this.#isLinkProven ||= this.#hasRoom || (isTried && peers.measured > PEERS_RATIO * origin);
-    this.#untilRetry = isTried ? RETRY_SEGMENTS : this.#untilRetry - 1;
+    const tried = isLow ? undefined : peers?.measured;
+    this.#isLinkProven ||= this.#hasRoom || (tried ?? 0) > PEERS_RATIO * origin;
+    const havePeersFailed = tried !== undefined && tried < PEERS_RATIO * played;
+    this.#untilRetry = havePeersFailed ? RETRY_SEGMENTS : this.#untilRetry - 1;
     this.#wasOriginBehind ||= origin * durationMs < lengthBytes * second;
     const mayBeOrigin = this.#isLinkProven || this.#untilRetry <= 0;
     const hasBuffer = partMs === undefined || dueInMs >= MIN_TRY_BUFFER_MS;
