@@ -51,11 +51,12 @@ export function browserConditions(
 ): Conditions {
   const connection = navigator?.connection;
   let battery: BatteryLike | undefined;
+  const privacy = () => navigator?.globalPrivacyControl === true && globalPrivacyControl;
   /** Each condition's policy while it holds. */
   const limits = (): Record<Condition, unknown> => {
     const onBattery = battery?.charging === false && batteryPolicy;
     return {
-      globalPrivacyControl: navigator?.globalPrivacyControl === true && globalPrivacyControl,
+      globalPrivacyControl: privacy(),
       saveData: connection?.saveData && saveData,
       metered: isMetered(navigator ?? {}) && metered,
       battery: onBattery === "no-uploads-hidden" ? document?.hidden && "no-uploads" : onBattery,
@@ -87,7 +88,7 @@ export function browserConditions(
       );
       return active.map(([condition]) => condition as Condition);
     },
-    relayOnly: limits().globalPrivacyControl === "relay",
+    relayOnly: privacy() === "relay",
     onChange(listener) {
       let last = sharingLimit();
       const check = () => {

@@ -13,11 +13,11 @@ export function isTv({ userAgent = "" }: DeviceLike): boolean {
   return TV.test(userAgent);
 }
 
-/** A loop of this many turns takes a desktop about 1 ms. A TV that needs longer than this cannot receive a segment in time. */
-const TURNS = 200_000;
-const MAX_LOOP_MS = 5;
-/** The best run counts: the first ones are not compiled yet, and any may be interrupted. */
-const RUNS = 5;
+/** A desktop parses so many numbers in about 5 ms. A TV that needs longer than this cannot receive a segment from peers in time. */
+const NUMBERS = 40_000;
+const MAX_PARSE_MS = 17;
+/** The best run counts, because any may be interrupted. */
+const RUNS = 4;
 /** A page's scripts must agree. */
 const SLOW = Symbol.for("rivulet slow");
 
@@ -26,8 +26,9 @@ export function isSlowTv(device: DeviceLike & { [SLOW]?: boolean }): boolean {
   if (!isTv(device)) return false;
   device[SLOW] ??= Array.from({ length: RUNS }).every(() => {
     const startedAt = performance.now();
-    for (let turn = 0; turn < TURNS; turn++) Math.random();
-    return performance.now() - startedAt > MAX_LOOP_MS;
+    // Native code: a loop would time the JIT compiler.
+    JSON.parse(`[${"0.5,".repeat(NUMBERS)}0]`);
+    return performance.now() - startedAt > MAX_PARSE_MS;
   });
   return device[SLOW];
 }
