@@ -13,8 +13,9 @@ const [FAST_KBIT, SLOW_KBIT] = [4000, 250];
 /** Seconds from the first segment to the drop. They cover the 8 s between two decisions of Shaka Player. */
 const MOMENTS = [12, 13, 14, 15, 16, 17, 18, 19];
 const SLOW_SECONDS = 50;
-/** Viewers who play concurrently. They start a second apart, so that the starts do not compete for the CPU. */
-const LANES = 24;
+/** Viewers who play concurrently. Their starts are spread over one viewing, so that they do not compete for the CPU. */
+const LANES = 20;
+const APART_MS = 3500;
 
 /** What the peer has. */
 const VARIANTS = {
@@ -69,7 +70,7 @@ const queue = moments.flatMap((moment) => rows.map((row) => ({ row, moment }))).
 const folder = writeTitles([TITLE]);
 try {
   const lane = async (_: unknown, at: number): Promise<void> => {
-    await pause(1000 * at);
+    await pause(APART_MS * at);
     for (const { row, moment } of queue) row.measured.push(await watch(folder, row, moment));
   };
   await Promise.all(Array.from({ length: LANES }, lane));

@@ -78,27 +78,12 @@ test("a phone or tablet that does not report its connection type uploads nothing
     assert.equal(conditionsOf(navigator).sharingLimit, "none", JSON.stringify(navigator));
 });
 
-test("a TV uploads unless it reports a metered connection", (t) => {
-  t.mock.method(performance, "now", () => 0);
+test("a TV uploads unless it reports a metered connection", () => {
   for (const userAgent of Object.values(TVS)) {
     for (const connection of [undefined, {}, { type: "unknown" }, { type: "wifi" }, { type: "ethernet" }])
       assert.equal(conditionsOf({ userAgent, connection }).sharingLimit, "none", userAgent);
     assert.deepEqual(conditionsOf({ userAgent, connection: { type: "cellular" } }).because, ["metered"]);
   }
-});
-
-test("a TV has no peers if even its best timed run is slow, and that holds for the page", (t) => {
-  const becauseAfter = (navigator: object, ...runsMs: number[]) => {
-    const readings = runsMs.flatMap((ms) => [0, ms]);
-    t.mock.method(performance, "now", () => readings.shift() ?? 0);
-    const { because, sharingLimit } = conditionsOf(navigator);
-    return [...because, sharingLimit];
-  };
-  const [slow, fast] = [{ userAgent: TVS.lg }, { userAgent: TVS.lg }];
-  assert.deepEqual(becauseAfter(slow, 50, 50, 50, 50), ["cpu", "no-peers"]);
-  assert.deepEqual(becauseAfter(slow, 1), ["cpu", "no-peers"]);
-  assert.deepEqual(becauseAfter(fast, 50, 50, 50, 1), ["none"]);
-  assert.deepEqual(becauseAfter({ userAgent: "Chrome" }, 50, 50, 50, 50), ["none"]);
 });
 
 test("a phone whose app has TV in its name still counts as metered", () => {

@@ -1,4 +1,4 @@
-import { isSlowTv, isTv } from "./device.ts";
+import { isTv } from "./device.ts";
 
 /** How far a page's sharing is limited. `no-peers` forbids uploads too. */
 export type SharingLimit = "none" | "no-uploads" | "no-peers";
@@ -11,14 +11,12 @@ export interface ConditionPolicy {
   readonly battery: "no-uploads-hidden" | "no-uploads" | "ignore";
 }
 
-type Condition = keyof ConditionPolicy | "cpu";
-
 /** What this visitor and this device allow. */
 export interface Conditions {
   /** The current limit. */
   readonly sharingLimit: SharingLimit;
   /** The conditions that cause the sharing limit. */
-  readonly because: readonly Condition[];
+  readonly because: readonly (keyof ConditionPolicy)[];
   /** Peers may be reached through TURN servers only. Does not change while the page is open. */
   readonly relayOnly: boolean;
   /** Calls the listener with the new sharing limit whenever it changes. Returns a function that removes the listener. */
@@ -51,16 +49,14 @@ export function browserConditions(
 ): Conditions {
   const connection = navigator?.connection;
   let battery: BatteryLike | undefined;
-  const privacy = () => navigator?.globalPrivacyControl === true && globalPrivacyControl;
   /** Each condition's policy while it holds. */
-  const limits = (): Record<Condition, unknown> => {
+  const limits = (): Record<keyof ConditionPolicy, unknown> => {
     const onBattery = battery?.charging === false && batteryPolicy;
     return {
-      globalPrivacyControl: privacy(),
+      globalPrivacyControl: navigator?.globalPrivacyControl === true && globalPrivacyControl,
       saveData: connection?.saveData && saveData,
       metered: isMetered(navigator ?? {}) && metered,
       battery: onBattery === "no-uploads-hidden" ? document?.hidden && "no-uploads" : onBattery,
-      cpu: isSlowTv(navigator ?? {}) && "no-peers",
     };
   };
   const sharingLimit = () => strictest(limits());
@@ -86,9 +82,9 @@ export function browserConditions(
       const active = Object.entries(limits()).filter(([, limit]) =>
         STRICTEST_FIRST.some((one) => one === limit),
       );
-      return active.map(([condition]) => condition as Condition);
+      return active.map(([condition]) => condition as keyof ConditionPolicy);
     },
-    relayOnly: privacy() === "relay",
+    relayOnly: limits().globalPrivacyControl === "relay",
     onChange(listener) {
       let last = sharingLimit();
       const check = () => {

@@ -13,26 +13,6 @@ export function isTv({ userAgent = "" }: DeviceLike): boolean {
   return TV.test(userAgent);
 }
 
-/** A desktop parses so many numbers in about 5 ms. A TV that needs longer than this cannot receive a segment from peers in time. */
-const NUMBERS = 40_000;
-const MAX_PARSE_MS = 17;
-/** The best run counts, because any may be interrupted. */
-const RUNS = 4;
-/** A page's scripts must agree. */
-const SLOW = Symbol.for("rivulet slow");
-
-/** A TV runs the engine on its main thread, beside the player. */
-export function isSlowTv(device: DeviceLike & { [SLOW]?: boolean }): boolean {
-  if (!isTv(device)) return false;
-  device[SLOW] ??= Array.from({ length: RUNS }).every(() => {
-    const startedAt = performance.now();
-    // Native code: a loop would time the JIT compiler.
-    JSON.parse(`[${"0.5,".repeat(NUMBERS)}0]`);
-    return performance.now() - startedAt > MAX_PARSE_MS;
-  });
-  return device[SLOW];
-}
-
 /** A TV counts whatever it reports: it has 1 to 1.5 GB for the system, the decoder and all apps, and ends one that takes too much. */
 export function isSmallDevice(device: DeviceLike = globalThis.navigator ?? {}): boolean {
   return isTv(device) || (device.deviceMemory as number) <= 2;

@@ -12,6 +12,7 @@ import { fileSwarmId } from "#sdk/protocol/knowledge.ts";
 import type { AnnounceMessage, ClientMessage } from "#sdk/protocol/signaling/index.ts";
 import { OPEN_POLICY } from "#sdk/protocol/signaling/policy.ts";
 import { replaceFor } from "#test/support/client/replace-for.ts";
+import { TVS } from "#test/support/platform/user-agents.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 const SITE = "https://site.example/";
@@ -30,7 +31,7 @@ const swarmOf = (path: string) =>
 async function open(
   t: TestContext,
   options: Pick<GivenOptions, "mirrors" | "exclude" | "fileSwarms" | "upload"> = {},
-  { manifest = { resources } as object, isWelcomed = true } = {},
+  { manifest = { resources } as object, isWelcomed = true, userAgent = "" } = {},
 ) {
   const sent: ClientMessage[] = [];
   const requested: string[] = [];
@@ -38,7 +39,7 @@ async function open(
   let socket: { onmessage?(event: { data: string }): Promise<void> } | undefined;
   let onEntries: ((list: object) => void) | undefined;
   replaceFor(t, globalThis, {
-    navigator: {},
+    navigator: { userAgent },
     WebSocket: class {
       readyState = 1;
       constructor() {
@@ -173,6 +174,23 @@ test("a page without bandwidth to spare is listed to nobody and refuses offers, 
   await peers({ originFull: true });
   assert.deepEqual([sent[0], events.wakes], [announce, 1]);
 });
+
+for (const [device, userAgent, runsMs, wakes] of [
+  ["a TV whose sixth timed run is fast", TVS.lg, [18, 18, 18, 18, 18, 17, 18], 1],
+  ["a TV with six slow runs", TVS.lg, [18, 18, 18, 18, 18, 18, 1], 0],
+  ["a slow device that is no TV", "Android", [99], 1],
+] as const)
+  test(`${device} ${wakes ? "wakes" : "does not wake"} for a peer`, async (t) => {
+    const { page, receive, events } = await open(t, {}, { userAgent });
+    const [content] = page.presence.swarms.keys();
+    let [now, stepMs] = [0, 0];
+    t.mock.method(performance, "now", () => (now += stepMs));
+    const segment = { durationMs: 4000, lengthBytes: 400_000 };
+    page.presence.measured({ ...segment, dueInMs: 0 }, 1);
+    for (stepMs of runsMs) page.presence.measured({ ...segment, dueInMs: 4000 }, 1);
+    await receive({ type: "peers", content, peers: [{ peer: "1".repeat(32) }], members: 2 });
+    assert.deepEqual([events.wakes, page.presence.seeds], [wakes, wakes > 0]);
+  });
 
 test("beside a full origin, an LL-HLS viewer on a slow link is listed as soon as it has the buffer to try peers", async (t) => {
   const { page, sent, receive } = await open(t);

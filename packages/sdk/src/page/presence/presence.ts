@@ -28,6 +28,7 @@ import type { PeersMessage } from "../../protocol/signaling/peers.ts";
 import { OPEN_POLICY } from "../../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../../protocol/signaling/report.ts";
 import type { BlockingCause } from "../blocking-cause.ts";
+import { TvSpeed } from "./tv-speed.ts";
 
 const OPEN: typeof WebSocket.OPEN = 1;
 const WANTED_PEERS = 16;
@@ -47,7 +48,7 @@ const REFUSED_RECONNECT_MS = 2 * minute;
 export interface WaitingEvents {
   /** There is a peer, another tab has an engine, or only an engine can keep a file. */
   wake(): void;
-  /** The player needs all the bandwidth, so an earlier `wake` no longer holds. */
+  /** The player has nothing to spare, so an earlier `wake` no longer holds. */
   rest?(): void;
   explain(cause: BlockingCause): void;
 }
@@ -83,6 +84,7 @@ export class Presence extends Emitter<PresenceEvents> {
   declare hasOwnTab: boolean;
   policy = OPEN_POLICY;
   readonly headroom = new Headroom();
+  readonly tv = new TvSpeed();
   /** Undefined for a page that cannot use peers. */
   declare readonly identity: Promise<Identity> | undefined;
   /** Why the page cannot use peers. */
@@ -125,7 +127,7 @@ export class Presence extends Emitter<PresenceEvents> {
 
   /** Whether the page would upload to a peer. */
   get seeds(): boolean {
-    const facts = { device: this.#device, isBandwidthLow: this.headroom.isLow };
+    const facts = { device: this.#device, isBandwidthLow: this.#isLow };
     return this.#connects && this.policy.uploads && uploadLimits(this.#options, facts).length === 0;
   }
 
@@ -217,8 +219,13 @@ export class Presence extends Emitter<PresenceEvents> {
     return this.group === "peers" || this.group === "treatment";
   }
 
+  /** The player needs all the bandwidth, or all the CPU time. */
+  get #isLow(): boolean {
+    return this.headroom.isLow || this.tv.isSlow;
+  }
+
   get #takesPeers(): boolean {
-    return this.#connects && !this.headroom.isLow;
+    return this.#connects && !this.#isLow;
   }
 
   /** A player has loaded a segment from the origin. */
@@ -228,14 +235,15 @@ export class Presence extends Emitter<PresenceEvents> {
     this.#originRate.add(segment.lengthBytes, this.#busy.add(bodyMs, now));
     this.#originRate.endSample();
     const origin = this.#originRate.bytesPerSecond;
-    const { isLow } = this.headroom;
+    const wasLow = this.#isLow;
+    this.tv.loaded(segment.dueInMs);
     const isAnnounceDue = origin > 0 && this.headroom.measured(segment, now, origin);
-    if (isAnnounceDue || isLow !== this.headroom.isLow) this.#applyHeadroom();
+    if (isAnnounceDue || wasLow !== this.#isLow) this.#applyHeadroom();
   }
 
   #applyHeadroom(): void {
     this.announceAll();
-    if (!this.headroom.isLow) return;
+    if (!this.#isLow) return;
     this.#events.rest?.();
     for (const message of this.queued.splice(0)) this.#refuse(message);
   }
@@ -282,7 +290,7 @@ export class Presence extends Emitter<PresenceEvents> {
       this.#setState("up");
     } else if (type === "peers") await this.#onPeers(message);
     else if (type === "introduce" && this.#connects) {
-      if (this.headroom.isLow) return this.#refuse(message);
+      if (this.#isLow) return this.#refuse(message);
       if (this.queued.length < MAX_QUEUED) this.queued.push(message);
       this.#events.wake();
     } else if (type === "error" && message.code !== "draining" && !message.about?.to) this.#onError(message);
@@ -304,9 +312,9 @@ export class Presence extends Emitter<PresenceEvents> {
   }
 
   async #onPeers({ content, peers, members, originFull }: PeersMessage): Promise<void> {
-    const wasLow = this.headroom.isLow;
+    const wasLow = this.#isLow;
     this.headroom.isOriginFull = originFull;
-    if (this.headroom.isLow !== wasLow) this.#applyHeadroom();
+    if (this.#isLow !== wasLow) this.#applyHeadroom();
     // This browser's other tabs are no reason to start an engine.
     const own = await heldLocks();
     if (!this.swarms.has(content)) return;
