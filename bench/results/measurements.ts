@@ -48,6 +48,7 @@ export const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   fasterTv: bench("internet weak --only tv,plainTv --throttle 3 --seconds 150 --runs 1"),
   weak: bench("internet weak --only weak,plainWeak --up 100 --down 100 --runs 2"),
   sites: bench("sites --scenario default"),
+  abr: bench("abr --runs 3"),
   capacity: bench("capacity"),
   largeFile: bench("large-file"),
   largeSite: bench("large-site"),

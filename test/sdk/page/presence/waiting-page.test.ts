@@ -178,7 +178,7 @@ test("a page without bandwidth to spare is listed to nobody and refuses offers, 
 for (const [device, userAgent, runsMs, wakes] of [
   ["a TV whose sixth timed run is fast", TVS.lg, [18, 18, 18, 18, 18, 17, 18], 1],
   ["a TV with six slow runs", TVS.lg, [18, 18, 18, 18, 18, 18, 1], 0],
-  ["a slow device that is no TV", "Android", [99], 1],
+  ["a slow device that is no TV", "Linux", [99], 1],
 ] as const)
   test(`${device} ${wakes ? "wakes" : "does not wake"} for a peer`, async (t) => {
     const { page, receive, events } = await open(t, {}, { userAgent });
