@@ -2,7 +2,7 @@ import { isTv } from "../../platform/device.ts";
 
 /** A desktop parses so many numbers in about 5 ms. A TV that needs longer than this cannot receive a segment from peers in time. */
 const NUMBERS = 40_000;
-const MAX_PARSE_MS = 17;
+const MAX_PARSE_MS = 30;
 /** One fast run is enough, because any may be interrupted. */
 const RUNS = 6;
 
