@@ -6,7 +6,13 @@ import { SendingRate } from "#sdk/client/bandwidth/sending-rate.ts";
 const MBIT = 125_000;
 
 function segmentOf(mbit: number, topMbit: number, more: Partial<MeasuredSegment> = {}): MeasuredSegment {
-  return { dueInMs: 0, durationMs: 4000, lengthBytes: 4 * mbit * MBIT, topBitrate: 1e6 * topMbit, ...more };
+  return {
+    dueInMs: 6500,
+    durationMs: 4000,
+    lengthBytes: 4 * mbit * MBIT,
+    topBitrate: 1e6 * topMbit,
+    ...more,
+  };
 }
 
 /** A segment of 100 kB/s, on a ladder that ends at 1 MB/s. */
@@ -36,6 +42,11 @@ for (const [name, segment, needed] of [
     const [, below, , ...rest] = shares(segment, rates);
     assert.deepEqual([below, ...rest], [false, true, true, false, false]);
   });
+
+test("below 2.2 times its bit rate, a viewer needs 2.5 s of buffer beyond a segment", () => {
+  const sharesWith = (dueInMs: number, mbit: number) => shares(segmentOf(16, 40, { dueInMs }), [mbit])[0];
+  assert.deepEqual([sharesWith(6499, 35), sharesWith(6500, 35), sharesWith(0, 36)], [false, true, true]);
+});
 
 test("nothing is known before a video segment with a duration", () => {
   const headroom = new Headroom();

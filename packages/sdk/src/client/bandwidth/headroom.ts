@@ -5,6 +5,8 @@ import { type PlayedRates, Players } from "./played-rates.ts";
 /** A peer needs a multiple of the played bit rate. A live buffer is short, and has to outlast a link that drops during a wait for peers. */
 const LIVE_RATIO = 2.2;
 const VOD_RATIO = 1.35;
+/** So little takes a buffer with this much beyond the next segment, for the waits until the first peer has connected. */
+const TIGHT_RESERVE_MS = 2.5 * second;
 /**
  * Scripts, uploads and a player that may switch up need this much beside the video, unless that takes only a small part of the link.
  * Half will do beside the ladder's highest rendition. 3.2 Mbit/s.
@@ -88,7 +90,9 @@ export class Headroom {
     const arePeersFast = (peers?.expected ?? 0) >= aboveLadder;
     const isFresh = this.#ageMs <= STALE_MS;
     const isSteady = isOriginFast && isFresh && !isRising;
-    this.#hasRoom = origin >= aboveLadder || (isSteady && this.#wasSteady) || (arePeersFast && isFresh);
+    const mayWait = origin >= share * LIVE_RATIO * played || dueInMs >= durationMs + TIGHT_RESERVE_MS;
+    const hasChosen = isSteady && this.#wasSteady;
+    this.#hasRoom = origin >= aboveLadder || (hasChosen && mayWait) || (arePeersFast && isFresh);
     this.#wasSteady = isSteady;
 
     const tried = isLow ? undefined : peers?.measured;
