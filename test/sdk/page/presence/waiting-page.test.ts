@@ -185,9 +185,13 @@ for (const [device, userAgent, runsMs, wakes] of [
     const [content] = page.presence.swarms.keys();
     let [now, stepMs] = [0, 0];
     t.mock.method(performance, "now", () => (now += stepMs));
-    const segment = { durationMs: 4000, lengthBytes: 400_000 };
-    page.presence.measured({ ...segment, dueInMs: 0 }, 1);
-    for (stepMs of runsMs) page.presence.measured({ ...segment, dueInMs: 4000 }, 1);
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    page.presence.measured({ dueInMs: 0, durationMs: 4000, lengthBytes: 400_000 }, 1);
+    for (stepMs of runsMs) {
+      t.mock.timers.tick(500);
+      await new Promise(setImmediate);
+    }
+    t.mock.timers.reset();
     await receive({ type: "peers", content, peers: [{ peer: "1".repeat(32) }], members: 2 });
     assert.deepEqual([events.wakes, page.presence.seeds], [wakes, wakes > 0]);
   });

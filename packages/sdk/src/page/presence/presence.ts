@@ -14,6 +14,7 @@ import { uploadLimits } from "../../client/policy/upload-limits.ts";
 import { isOffer, REFUSE } from "../../engine/signals.ts";
 import { browserConditions, type Conditions } from "../../platform/conditions.ts";
 import { createIdentity, type Identity, randomBytes, sha256 } from "../../platform/crypto.ts";
+import { isTv } from "../../platform/device.ts";
 import { FINAL_ERRORS, socketUrl } from "../../platform/tracker/connection.ts";
 import type { CauseName } from "../../protocol/advice/causes.ts";
 import type {
@@ -28,7 +29,7 @@ import type { PeersMessage } from "../../protocol/signaling/peers.ts";
 import { OPEN_POLICY } from "../../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../../protocol/signaling/report.ts";
 import type { BlockingCause } from "../blocking-cause.ts";
-import { TvSpeed } from "./tv-speed.ts";
+import { isFastEnough } from "./tv-speed.ts";
 
 const OPEN: typeof WebSocket.OPEN = 1;
 const WANTED_PEERS = 16;
@@ -84,7 +85,8 @@ export class Presence extends Emitter<PresenceEvents> {
   declare hasOwnTab: boolean;
   policy = OPEN_POLICY;
   readonly headroom = new Headroom();
-  readonly tv = new TvSpeed();
+  /** True from a TV's first segment until it has proved fast enough. */
+  declare isSlowTv: boolean | undefined;
   /** Undefined for a page that cannot use peers. */
   declare readonly identity: Promise<Identity> | undefined;
   /** Why the page cannot use peers. */
@@ -221,7 +223,7 @@ export class Presence extends Emitter<PresenceEvents> {
 
   /** The player needs all the bandwidth, or all the CPU time. */
   get #isLow(): boolean {
-    return this.headroom.isLow || this.tv.isSlow;
+    return this.headroom.isLow || this.isSlowTv === true;
   }
 
   get #takesPeers(): boolean {
@@ -236,9 +238,15 @@ export class Presence extends Emitter<PresenceEvents> {
     this.#originRate.endSample();
     const origin = this.#originRate.bytesPerSecond;
     const wasLow = this.#isLow;
-    this.tv.loaded(segment.dueInMs);
+    if (this.isSlowTv === undefined && isTv(navigator)) void this.#timeTv();
     const isAnnounceDue = origin > 0 && this.headroom.measured(segment, now, origin);
     if (isAnnounceDue || wasLow !== this.#isLow) this.#applyHeadroom();
+  }
+
+  async #timeTv(): Promise<void> {
+    this.isSlowTv = true;
+    this.isSlowTv = !(await isFastEnough());
+    this.#applyHeadroom();
   }
 
   #applyHeadroom(): void {

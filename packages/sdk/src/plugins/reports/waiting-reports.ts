@@ -105,10 +105,18 @@ export const start: StartWaiting = (visit, { presence, swarms }) => {
   };
 };
 
-function reasonOf({ state, group, cause, policy, swarms, headroom, tv }: WaitingPresence): FallbackReason {
+function reasonOf({
+  state,
+  group,
+  cause,
+  policy,
+  swarms,
+  headroom,
+  isSlowTv,
+}: WaitingPresence): FallbackReason {
   const byPolicy = policy.bySiteGroup ? "site-group" : "site-policy";
   const audience = Math.max(...swarms.values());
-  if (state === "off" || cause || tv.isSlow) return "visitor-policy";
+  if (state === "off" || cause || isSlowTv) return "visitor-policy";
   if (group === "control") return "control-group";
   if (group === "off") return byPolicy;
   if (state === "down") return "no-signaling";
