@@ -188,7 +188,7 @@ for (const [device, userAgent, runsMs, wakes] of [
     t.mock.timers.enable({ apis: ["setTimeout"] });
     page.presence.measured({ dueInMs: 0, durationMs: 4000, lengthBytes: 400_000 }, 1);
     for (stepMs of runsMs) {
-      t.mock.timers.tick(500);
+      t.mock.timers.tick(2000);
       await new Promise(setImmediate);
     }
     t.mock.timers.reset();

@@ -6,7 +6,8 @@ const NUMBERS = 40_000;
 const MAX_PARSE_MS = 40;
 /** Runs vary by half, so the verdict is that of two out of three. */
 const AGREEING = 2;
-const APART_MS = second / 2;
+/** A player keeps the main thread busy while it starts. */
+const APART_MS = 2 * second;
 
 /** Whether a TV is fast enough to gain from an engine, which would run on its main thread beside the player. */
 export async function isFastEnough(): Promise<boolean> {
