@@ -176,8 +176,8 @@ test("a page without bandwidth to spare is listed to nobody and refuses offers, 
 });
 
 for (const [device, userAgent, runsMs, wakes] of [
-  ["a TV with two fast runs of three", TVS.lg, [40, 41, 40, 41, 41], 1],
-  ["a TV with two slow runs of three", TVS.lg, [41, 40, 41, 1, 1], 0],
+  ["a TV with two fast runs of three", TVS.lg, [28, 29, 28, 29, 29], 1],
+  ["a TV with two slow runs of three", TVS.lg, [29, 28, 29, 1, 1], 0],
   ["a slow device that is no TV", "Linux", [99], 1],
 ] as const)
   test(`${device} ${wakes ? "wakes" : "does not wake"} for a peer`, async (t) => {

@@ -3,7 +3,7 @@ import { sleep } from "../../platform/timers.ts";
 
 /** A desktop parses so many numbers in about 5 ms. A TV that needs longer than this cannot receive a segment from peers in time. */
 const NUMBERS = 40_000;
-const MAX_PARSE_MS = 40;
+const MAX_PARSE_MS = 28;
 /** Runs vary by half, so the verdict is that of two out of three. */
 const AGREEING = 2;
 /** A player keeps the main thread busy while it starts. */
