@@ -44,7 +44,7 @@ export interface AssemblyParts {
   readonly credentials?: Credentials;
   /** For the option `manifestRequireToken`. */
   readonly tokens?: TokenVerifier;
-  readonly push?: (segment: PushedSegment) => boolean;
+  readonly push?: (segment: PushedSegment) => number;
 }
 
 export type Assembly = ReturnType<typeof assemble>;

@@ -15,6 +15,7 @@ import {
   segmentBytes,
   waitForCluster,
 } from "#test/support/signaling/live-stage.ts";
+import { mediaPlaylist } from "#test/support/signaling/manifest-stage.ts";
 import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running-server.ts";
 import { stopServiceClock } from "#test/support/signaling/service-clock.ts";
 import { storeFolder, titleStage } from "#test/support/signaling/title-stage.ts";
@@ -300,6 +301,40 @@ test("once a viewer's check shows that watermarks differ, every viewer's URL is 
   assert.match(problems(), /give different bytes/);
 });
 
+test("a mapped folder's new segment is pushed within 50 ms, also to a small audience", async (t) => {
+  const { audience, publish, write, serviceClock, requests } = await event(t);
+  const [ann, bob] = await audience(2);
+  publish("1.ts");
+  await ann.ask("1.ts");
+  await bob.messages();
+  const isPushed = async (name: string) => (await bob.pushed())[name] === rightHashes(name)[name];
+  publish("2.ts");
+  serviceClock.pass(30);
+  await waitFor(() => isPushed("2.ts"));
+  write("3.ts");
+  const text = mediaPlaylist(["0.ts", "1.ts", "2.ts", "3.ts"]);
+  // A packager that writes in place.
+  for (const length of [0, 70, text.length - 3]) {
+    write("index.m3u8", text.slice(0, length));
+    serviceClock.pass(50);
+    await waitFor(() => serviceClock.nextInMs <= 50);
+    assert.deepEqual(await bob.messages(), []);
+  }
+  write("index.m3u8", text);
+  serviceClock.pass(50);
+  await waitFor(() => isPushed("3.ts"));
+  assert.deepEqual(requests, []);
+});
+
+test("a CDN is not polled for a small audience", async (t) => {
+  const { audience, publish, serviceClock } = await event(t, "downloaded");
+  const [ann, bob] = await audience(2);
+  publish("1.ts");
+  for (const one of [ann, bob]) await one.ask("1.ts");
+  assert.deepEqual(await bob.pushed(), rightHashes("1.ts"));
+  assert.ok(serviceClock.nextInMs > 2000);
+});
+
 fullTest("followers who never request a segment cost the others none", async (t) => {
   const { audience, publish, viewer, serviceClock } = await event(t);
   const [ann, bob] = await audience(130);
@@ -308,8 +343,7 @@ fullTest("followers who never request a segment cost the others none", async (t)
   await bob.messages();
   for (const name of ["2.ts", "3.ts"]) {
     publish(name);
-    // The service polls three times for each segment of 2 s.
-    serviceClock.pass(700);
+    serviceClock.pass(50);
     await waitFor(async () => (await bob.pushed())[name] === rightHashes(name)[name]);
   }
   const late = await viewer(200);

@@ -24,7 +24,7 @@ const MAX_COUNTED = 1e9;
 const REREAD_MS = { short: second / 2, long: 10 * second };
 
 /** A segment or an LL-HLS part that a live playlist has named, and that is therefore complete. */
-export interface Entry extends Section, Pick<TrackReading, "writtenAt"> {
+export interface Entry extends Section, Pick<TrackReading, "writtenAt" | "file"> {
   /** The same in all processes. */
   readonly track: string;
   /** See `CommonParts.nameOf`. */
@@ -175,11 +175,11 @@ export class LiveEdge {
   }
 
   #entriesOf(reading: TrackReading, format: Presentation["format"], listedAtMs: number): Entry[] {
-    const { segments, early = [], isEnded, writtenAt } = reading;
+    const { segments, early = [], isEnded, writtenAt, file } = reading;
     const newest = segments.slice(-MAX_ENTRIES);
     const isHls = format === "hls";
     const reach = Math.ceil(isHls ? (REACH_MS * newest.length) / (playingMs(newest) || 1) : REACH_MS);
-    const common = { track: this.#track, reach, writtenAt, listedAtMs };
+    const common = { track: this.#track, reach, writtenAt, file, listedAtMs };
     return [newest, early, this.#parts].flatMap((list) => {
       const isEarly = list === early;
       let behindMs = isEnded ? Number.POSITIVE_INFINITY : isEarly ? 0 : playingMs(list);

@@ -108,7 +108,7 @@ async function fetchTrack(
 }
 
 function readMediaPlaylist(
-  { text, foundAt, writtenAt }: PlaylistDocument,
+  { text, foundAt, writtenAt, file }: PlaylistDocument,
   context: { readonly track: Track; readonly origins: AllowedOrigins; readonly variables?: Variables },
 ): TrackReading | Failure {
   const { track, origins, variables } = context;
@@ -158,7 +158,7 @@ function readMediaPlaylist(
     return url ? { url, range, durationMs, position: sequence, init: initOfMap.at(-1) } : [];
   });
   const { isEnded } = playlist;
-  return { track, isEnded, inits: [...inits.values()], segments, parts, writtenAt };
+  return { track, isEnded, inits: [...inits.values()], segments, parts, writtenAt, file };
 }
 
 function withoutQuery({ origin, pathname }: URL): string {

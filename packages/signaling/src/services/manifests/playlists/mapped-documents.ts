@@ -50,5 +50,12 @@ async function fromMap(
   });
   if ("type" in file) return undefined;
   const bytes = Buffer.concat(chunks);
-  return { type: "fetched", foundAt: url, bytes, originTimeMs: Date.now(), writtenAt: file.modifiedAt };
+  return {
+    type: "fetched",
+    foundAt: url,
+    bytes,
+    originTimeMs: Date.now(),
+    writtenAt: file.modifiedAt,
+    file: { tag: file.tag, currentTag: mapping.folder.tagOf.bind(mapping.folder, rest) },
+  };
 }

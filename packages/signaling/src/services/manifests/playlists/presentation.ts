@@ -39,6 +39,8 @@ export interface Fetched {
   readonly originTimeMs: number;
   /** Set if it is from an origin map: when it was written, in ms since the epoch. Infinity unless the target is a folder. */
   readonly writtenAt?: number | undefined;
+  /** Set if it is from a mapped folder. See `MappedFolder.tagOf`. */
+  readonly file?: { readonly tag: string; currentTag(): Promise<string | undefined> } | undefined;
 }
 
 /** An HLS playlist or an MPD. */
@@ -78,7 +80,7 @@ export interface Track {
 }
 
 /** A track as it was at one moment. */
-export interface TrackReading extends Pick<Fetched, "writtenAt"> {
+export interface TrackReading extends Pick<Fetched, "writtenAt" | "file"> {
   readonly track: Track;
   /** No more segments will be added. */
   readonly isEnded: boolean;

@@ -15,7 +15,7 @@ import { readTrack } from "./track-reading.ts";
 import { tracksOf } from "./tracks.ts";
 
 export function openDash(document: PlaylistDocument, parts: ReaderParts): Promise<Presentation | Failure> {
-  const { url, text, foundAt, originTimeMs, writtenAt } = document;
+  const { url, text, foundAt, originTimeMs, writtenAt, file } = document;
   return refusing(url, async (): Promise<Presentation> => {
     const mpd = await parseMpd(text, foundAt);
     await setImmediate();
@@ -33,7 +33,7 @@ export function openDash(document: PlaylistDocument, parts: ReaderParts): Promis
       const readings: Promise<TrackReading | Failure>[] = [];
       for (const track of wanted.flatMap(({ id }) => tracks.get(id) ?? [])) {
         if (readings.length > 0) await setImmediate();
-        readings.push(refusing(url, () => readTrack(track, { mpd, originTimeMs, writtenAt }, parts)));
+        readings.push(refusing(url, () => readTrack(track, { mpd, originTimeMs, writtenAt, file }, parts)));
       }
       return readingsOf(await Promise.all(readings));
     };

@@ -30,7 +30,12 @@ const MAX_INDEX_BYTES = MIB;
 /** @throws MpdError */
 export async function readTrack(
   { track, sources }: DashTrack,
-  { mpd, originTimeMs, writtenAt }: Pick<Fetched, "originTimeMs" | "writtenAt"> & { readonly mpd: Mpd },
+  {
+    mpd,
+    originTimeMs,
+    writtenAt,
+    file,
+  }: Pick<Fetched, "originTimeMs" | "writtenAt" | "file"> & { readonly mpd: Mpd },
   parts: ReaderParts,
 ): Promise<TrackReading | Failure> {
   const { live } = mpd;
@@ -70,7 +75,7 @@ export async function readTrack(
   for (const init of current.flatMap(({ span }) => span.inits))
     inits.set(`${init.url} ${init.range?.offset} ${init.range?.sizeBytes}`, init);
   const early = spans.flatMap(({ span }) => span.early ?? []).slice(0, MAX_EARLY);
-  return { track, isEnded: !live, inits: [...inits.values()], segments, early, writtenAt };
+  return { track, isEnded: !live, inits: [...inits.values()], segments, early, writtenAt, file };
 }
 
 /** The segments of a single file: those of its index, or else the whole file as one. */
