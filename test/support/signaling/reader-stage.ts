@@ -16,6 +16,7 @@ export async function readerStage(
     origin?: TestOriginOptions;
     options?: Partial<ManifestOptions>;
     alsoAllowed?: readonly string[];
+    isAtEdge?: boolean;
   } = {},
 ) {
   const headers: Record<string, string> = {};
@@ -42,7 +43,11 @@ export async function readerStage(
     return new URL(path, origin.url);
   };
   const use = <Result>(url: URL, work: (found: Presentation) => Promise<Result>, maxAgeMs = 0) =>
-    reader.use(url, { caller, reader: "", maxAgeMs, recheckMs: maxAgeMs }, work);
+    reader.use(
+      url,
+      { caller, reader: "", maxAgeMs, recheckMs: maxAgeMs, isAtEdge: given.isAtEdge ?? false },
+      work,
+    );
   const open = async (path: string, content?: string | Uint8Array, maxAgeMs = 0): Promise<Presentation> => {
     const found = await use(urlOf(path, content), async (presentation) => presentation, maxAgeMs);
     return found.type === "failed" ? assert.fail(found.message) : found;

@@ -538,12 +538,12 @@ const OPTION_TABLE = {
     min: 0,
     help: "age at which a file is revalidated by ETag or Last-Modified",
   },
-  /** Bytes of memory for hashes and finished manifests; the least recently used go first. */
+  /** Bytes of memory for hashes, finished manifests and parsed playlists; the least recently used go first. */
   manifestCacheBytes: {
     ...size,
     default: 64 * MIB,
     min: 0,
-    help: "cache size for hashes and manifests",
+    help: "cache size for hashes, manifests and parsed playlists",
   },
   /** Bytes of memory for the playlists that viewers name, and for the hashes of their segments. */
   manifestSegmentCacheBytes: {

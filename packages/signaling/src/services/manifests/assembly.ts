@@ -25,6 +25,8 @@ import { OriginClient } from "./origin/origin-client.ts";
 import { OriginFetcher } from "./origin/origin-fetcher.ts";
 import type { Mapping } from "./origin/origin-map.ts";
 import { type Resolve, systemResolve } from "./origin/resolve.ts";
+import { MappedDocuments } from "./playlists/mapped-documents.ts";
+import { ParsedPlaylists } from "./playlists/parsed-playlists.ts";
 import { PlaylistDocuments } from "./playlists/playlist-documents.ts";
 import { PlaylistReader } from "./playlists/playlists.ts";
 
@@ -70,11 +72,13 @@ export function assemble(given: AssemblyParts) {
   // The last sixteenth is for sessions.
   const ofSegments = options.manifestSegmentCacheBytes / 16;
   const source = new DigestSource(parts);
-  const digests = new DigestCache({ ...parts, source, cacheBytes: 2 * ofManifests + 4.5 * ofSegments });
+  const digests = new DigestCache({ ...parts, source, cacheBytes: 1.5 * ofManifests + 4.5 * ofSegments });
   const tickets = new Tickets(given.signer);
   const budget = new DownloadBudget({ ...parts, cacheBytes: 2 * ofSegments });
   const documents = new PlaylistDocuments({ ...parts, cacheBytes: 2 * ofSegments });
-  const reader = new PlaylistReader({ ...parts, documents });
+  const mapped = new MappedDocuments({ ...parts, documents, cacheBytes: ofManifests / 4 });
+  const parsed = new ParsedPlaylists({ ...parts, cacheBytes: (3 * ofManifests) / 4 });
+  const reader = new PlaylistReader({ ...parts, documents, mapped, parsed });
   const playlists = new LivePlaylists({ ...parts, reader, budget, cacheBytes: ofSegments });
   const liveTracks = new LiveTracks({
     ...parts,
@@ -86,7 +90,7 @@ export function assemble(given: AssemblyParts) {
   });
   const positions = new PlaylistPositions({ ...parts, reader, cacheBytes: ofSegments });
   const viewerUrls = new ViewerUrls({ ...parts, cacheBytes: ofSegments / 2 });
-  const files = new FileManifests({ ...parts, digests, cacheBytes: 2 * ofManifests });
+  const files = new FileManifests({ ...parts, digests, cacheBytes: 1.5 * ofManifests });
   const streams = new StreamManifests({ ...parts, reader, digests, budget });
   const lists = new SegmentLists({ ...parts, reader, digests, playlists, liveTracks, budget, positions });
   return {

@@ -257,6 +257,7 @@ export class LivePlaylists {
       maxAgeMs: options.manifestMaxAgeMs,
       maxRenditions: MAX_TITLE_RENDITIONS,
       isWitness: true,
+      isAtEdge: true,
       onJoined,
       onBytes: (bytes: number) => budget.countPlaylist(playlist, segment.url, bytes),
       // No client can have made up a playlist that has had a segment.

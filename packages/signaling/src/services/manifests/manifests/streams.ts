@@ -82,7 +82,7 @@ export class StreamManifests {
 
   #read(url: URL, caller: Caller): Promise<LiveWindow | Failure | { type: "ended" }> {
     const { reader, options } = this.#parts;
-    const reading = { caller, reader: caller.address, maxAgeMs: options.manifestMaxAgeMs };
+    const reading = { caller, reader: caller.address, maxAgeMs: options.manifestMaxAgeMs, isAtEdge: true };
     return reader.use(url, reading, async (presentation) => {
       const readings = await presentation.read(presentation.tracks.filter(({ isMirror }) => !isMirror));
       if ("type" in readings) return readings;

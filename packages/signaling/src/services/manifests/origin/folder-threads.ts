@@ -14,8 +14,13 @@ export interface FileStats {
 interface Calls {
   stat(path: string): FileStats;
   realpaths(...paths: string[]): string[];
-  /** Fewer bytes at the file's end. It follows no link. */
-  read(path: string, start: number, length: number): FileStats & { readonly bytes: Uint8Array };
+  /** Fewer bytes at the file's end, and none if it still has `knownTag`. It follows no link. */
+  read(
+    path: string,
+    start: number,
+    length: number,
+    knownTag?: string,
+  ): FileStats & { readonly bytes: Uint8Array };
 }
 
 /** It implements `Calls`. `O_NONBLOCK`: opening a named pipe would otherwise block. */
@@ -33,11 +38,12 @@ const describe = (stats) => ({
 const calls = {
   stat: (path) => describe(fs.statSync(path, { bigint: true })),
   realpaths: (...paths) => paths.map((path) => fs.realpathSync.native(path)),
-  read(path, start, length) {
+  read(path, start, length, knownTag) {
     const file = fs.openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
     try {
       const stats = describe(fs.fstatSync(file, { bigint: true }));
-      const bytes = new Uint8Array(stats.isFile ? Math.max(0, Math.min(length, stats.sizeBytes - start)) : 0);
+      const isWanted = stats.isFile && stats.tag !== knownTag;
+      const bytes = new Uint8Array(isWanted ? Math.max(0, Math.min(length, stats.sizeBytes - start)) : 0);
       return { ...stats, bytes: bytes.subarray(0, bytes.length && fs.readSync(file, bytes, 0, bytes.length, start)) };
     } finally {
       fs.closeSync(file);

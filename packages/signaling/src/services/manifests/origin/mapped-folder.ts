@@ -13,6 +13,10 @@ const CHUNK_BYTES = MIB;
 interface FileRead {
   readonly range?: NamedSegment["range"];
   readonly maxBytes: number;
+  /** A file that is replaced between two chunks cannot be read. */
+  readonly chunkBytes?: number;
+  /** If the file still has it, nothing is received. Unlike `tagOf`, this opens the file, so NFS revalidates it. */
+  readonly knownTag?: string | undefined;
   /** Called before the first byte, with their number. The function that it returns is called with each chunk. */
   receive(sizeBytes: number): (chunk: Uint8Array) => void;
 }
@@ -46,7 +50,8 @@ export class MappedFolder {
   }
 
   /** Reads a file, or as much of a byte range as it has. Never rejects. */
-  async read(rest: string, { range, maxBytes, receive }: FileRead): Promise<FileStats | Failure> {
+  async read(rest: string, request: FileRead): Promise<FileStats | Failure> {
+    const { range, maxBytes, chunkBytes = CHUNK_BYTES, knownTag, receive } = request;
     const name = quoted(stripQuery(rest));
     try {
       // The folder itself may be a link that a deployment switches.
@@ -68,9 +73,11 @@ export class MappedFolder {
         "read",
         path,
         start,
-        Math.min(most, CHUNK_BYTES),
+        Math.min(most, chunkBytes),
+        knownTag,
       );
       if (!stats.isFile) return notInFolder(rest, "is not a file");
+      if (stats.tag === knownTag) return stats;
       const sizeBytes = Math.max(0, Math.min(most, stats.sizeBytes - start));
       if (sizeBytes > maxBytes) return failed("resource-too-large", `${name} exceeds ${maxBytes} bytes.`);
       const take = receive(sizeBytes);
@@ -81,7 +88,7 @@ export class MappedFolder {
           "read",
           path,
           start + done,
-          Math.min(sizeBytes - done, CHUNK_BYTES),
+          Math.min(sizeBytes - done, chunkBytes),
         );
         if (next.inode !== stats.inode || next.bytes.length === 0)
           return failed("resource-missing", `${name} was replaced while it was read.`);

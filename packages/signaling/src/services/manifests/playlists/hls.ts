@@ -27,17 +27,21 @@ type Attributes = Readonly<Record<string, string>>;
 
 /** The newest of a playlist. It should have those of only three segments. */
 const MAX_PARTS = 256;
+/** Memory of what is parsed for a URI, about. */
+const URI_BYTES = 192;
 
 /** Undefined if the document is not an HLS playlist. */
-export function openHls(document: PlaylistDocument, parts: ReaderParts): Presentation | Failure | undefined {
+export async function openHls(
+  document: PlaylistDocument,
+  parts: ReaderParts,
+): Promise<Presentation | Failure | undefined> {
   const { url, foundAt, text } = document;
   const { origins, problems, options } = parts;
   if (!text.includes("#EXT-X-STREAM-INF") && !text.includes("#EXT-X-MEDIA:"))
     return /^\s*#EXTM3U/.test(text) ? ofMediaPlaylist(document, parts) : undefined;
-  const described = new Map<string, Attributes>();
-  const playlist = (uri: string, attributes: Attributes) =>
-    described.has(uri) || described.set(uri, attributes);
-  const root = readHlsPlaylist(text, { url: foundAt }, { playlist, init() {}, segment() {} });
+  const { root, described } = await parts.parsed.of(document, "multivariant", () =>
+    parseMultivariant(document),
+  );
   if (!root) return undefined;
   if (root.playlists.length === 0) return ofMediaPlaylist(document, parts);
 
@@ -79,6 +83,23 @@ export function openHls(document: PlaylistDocument, parts: ReaderParts): Present
   };
 }
 
+function parseMultivariant({ text, foundAt }: PlaylistDocument) {
+  const described = new Map<string, Attributes>();
+  const playlist = (uri: string, attributes: Attributes) =>
+    described.has(uri) || described.set(uri, attributes);
+  const root = readHlsPlaylist(text, { url: foundAt }, { playlist, init() {}, segment() {} });
+  return { root, described, sizeBytes: memoryOf(root) };
+}
+
+/** Variables can make its URIs much longer than its text. */
+function memoryOf(playlist: ReturnType<typeof readHlsPlaylist>): number {
+  if (!playlist) return 0;
+  const { segments, inits, parts, unfinished, keys, playlists, variables } = playlist;
+  return [segments, inits, parts, unfinished, keys, playlists, [...variables.values()]]
+    .flat()
+    .reduce((sum, { length }) => sum + URI_BYTES + length, 0);
+}
+
 function kindOf({ TYPE, CODECS }: Attributes): TrackKind {
   if (TYPE === "SUBTITLES") return "text";
   const isAudio = CODECS?.split(",").every((codec) => /^\s*(mp4a|[ae]c-[34]|opus|flac|alac)/i.test(codec));
@@ -86,14 +107,14 @@ function kindOf({ TYPE, CODECS }: Attributes): TrackKind {
 }
 
 /** A stream that is one media playlist. */
-function ofMediaPlaylist(document: PlaylistDocument, { origins }: ReaderParts): Presentation {
+function ofMediaPlaylist(document: PlaylistDocument, parts: ReaderParts): Presentation {
   const track: Track = { id: "video/0", kind: "video", url: document.url };
-  const read = () => readMediaPlaylist(document, { track, origins });
+  const read = () => readMediaPlaylist(document, { track }, parts);
   return {
     type: "presentation",
     format: "hls",
     tracks: [track],
-    read: async (wanted) => readingsOf(wanted.map(read)),
+    read: async (wanted) => readingsOf(await Promise.all(wanted.map(read))),
   };
 }
 
@@ -104,14 +125,26 @@ async function fetchTrack(
 ): Promise<TrackReading | Failure> {
   const document = await fetchPlaylist(track.url, parts);
   if (document.type === "failed") return document;
-  return readMediaPlaylist(document, { track, origins: parts.origins, variables });
+  return readMediaPlaylist(document, { track, variables }, parts);
 }
 
-function readMediaPlaylist(
-  { text, foundAt, writtenAt, file }: PlaylistDocument,
-  context: { readonly track: Track; readonly origins: AllowedOrigins; readonly variables?: Variables },
-): TrackReading | Failure {
-  const { track, origins, variables } = context;
+async function readMediaPlaylist(
+  document: PlaylistDocument,
+  { track, variables }: { readonly track: Track; readonly variables?: Variables },
+  { origins, parsed }: ReaderParts,
+): Promise<TrackReading | Failure> {
+  const { writtenAt, file } = document;
+  const parse = () => parseMediaPlaylist(document, origins, variables);
+  const { media } = await parsed.of(document, JSON.stringify([...(variables ?? [])]), parse);
+  if (!media) return failed("playlist-malformed", `${quoted(track.url.href)} is not an HLS playlist.`);
+  return { ...media, track, writtenAt, file };
+}
+
+function parseMediaPlaylist(
+  { text, foundAt }: PlaylistDocument,
+  origins: AllowedOrigins,
+  variables: Variables | undefined,
+): { readonly media?: Omit<TrackReading, "track">; readonly sizeBytes: number } {
   const maps: HlsSection[] = [];
   const written: { readonly segment: HlsSegment; readonly map: number }[] = [];
   const listedParts: HlsPart[] = [];
@@ -125,7 +158,7 @@ function readMediaPlaylist(
       playlist() {},
     },
   );
-  if (!playlist) return failed("playlist-malformed", `${quoted(track.url.href)} is not an HLS playlist.`);
+  if (!playlist) return { sizeBytes: 0 };
 
   const allowed = (uri: string): URL | undefined => {
     const read = origins.read(uri, foundAt);
@@ -158,7 +191,7 @@ function readMediaPlaylist(
     return url ? { url, range, durationMs, position: sequence, init: initOfMap.at(-1) } : [];
   });
   const { isEnded } = playlist;
-  return { track, isEnded, inits: [...inits.values()], segments, parts, writtenAt, file };
+  return { media: { isEnded, inits: [...inits.values()], segments, parts }, sizeBytes: memoryOf(playlist) };
 }
 
 function withoutQuery({ origin, pathname }: URL): string {

@@ -4,11 +4,24 @@ import { type ByteCache, keyFor, shared } from "../common/cache.ts";
 import type { Caller } from "../common/caller.ts";
 import { type Failure, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "../common/failure.ts";
 import { folderOf } from "../common/naming.ts";
-import type { Section } from "../common/section.ts";
+import type { ByteRange, Section } from "../common/section.ts";
 import { RECHECK_MS } from "../digests/access.ts";
 import type { CachingParts } from "../origin/common-parts.ts";
 import { CODINGS, decompress } from "../origin/content-coding.ts";
-import type { ResponseDate } from "../origin/response-head.ts";
+import {
+  hasValidator,
+  type ResponseDate,
+  strongValidators,
+  type Validators,
+} from "../origin/response-head.ts";
+import {
+  type Abridged,
+  abridge,
+  abridgeEnds,
+  LONG_PLAYLIST_BYTES,
+  type Middle,
+  memoryOfMiddle,
+} from "./abridging.ts";
 import type { DocumentRequest, FetchDocument } from "./presentation.ts";
 
 /** Whose requests these are, and how old a document may be. */
@@ -21,6 +34,8 @@ export interface Reading {
   readonly recheckMs?: number;
   /** It has to show a live playlist as it is now: from an origin map if possible, and never by an earlier response or failure. */
   readonly isWitness?: boolean;
+  /** It needs only the newest segments, so it may get an `Abridged` playlist. */
+  readonly isAtEdge?: boolean;
   /** Called when it gets the response to another reading's request, which the origin may have sent before this one began. */
   readonly onJoined?: (() => void) | undefined;
   /** See `Turn`. */
@@ -34,6 +49,10 @@ interface Stored {
   /** How far the origin's wall clock is ahead of the service's clock. */
   readonly offsetMs: number;
   readonly compressed: Uint8Array;
+  /** Set if it is abridged. */
+  readonly middle: Middle | undefined;
+  /** Set for a long live playlist. */
+  readonly validators: Validators | undefined;
   readonly kind: "fixed" | "ended" | "live";
   readonly atMs: number;
 }
@@ -53,7 +72,10 @@ export class PlaylistDocuments {
     const { create } = parts.caches;
     const eighth = parts.cacheBytes / 8;
     this.#parts = parts;
-    this.#stored = create(6 * eighth, (one) => one.compressed.length + one.foundAt.href.length + ENTRY_BYTES);
+    this.#stored = create(
+      6 * eighth,
+      (one) => one.compressed.length + memoryOfMiddle(one.middle) + one.foundAt.href.length + ENTRY_BYTES,
+    );
     this.#failures = create(eighth, () => ENTRY_BYTES);
     this.#readers = create(eighth, () => 0);
   }
@@ -76,19 +98,19 @@ export class PlaylistDocuments {
   async #get(request: DocumentRequest, reading: Reading): Promise<Stored | Failure> {
     const { caller, reader, maxAgeMs, isWitness, recheckMs = isWitness ? 0 : RECHECK_MS } = reading;
     const key = keyOf(request, caller);
-    const stored = this.#stored.get(key);
+    const any = this.#stored.get(key);
+    const stored = any?.middle && !reading.isAtEdge ? undefined : any;
     const now = this.#parts.clock.now();
     const last = this.#failures.get(key);
     const failed = isWitness && last?.failure.retryAfterMs === undefined ? undefined : last;
     const isFresh = stored && now - stored.atMs < (stored.kind === "fixed" ? maxAgeMs : recheckMs);
     // Another fetch of this URL may be stuck in the queue.
-    const running = reading.isReserved ? `reserved ${key}` : key;
+    const running = `${Boolean(reading.isReserved)} ${Boolean(reading.isAtEdge)} ${key}`;
     const known =
       (isFresh ? stored : undefined) ?? (failed && now < failed.untilMs ? failed.failure : undefined);
     if (!known && this.#fetching.has(running)) reading.onJoined?.();
     const found =
-      known ??
-      (await shared(this.#fetching, running, () => this.#fetch(request, reading, stored?.kind === "live")));
+      known ?? (await shared(this.#fetching, running, () => this.#fetch(request, reading, stored)));
     const admission = keyFor(key, reader);
     if (found.type !== "failed") this.#readers.set(admission, true);
     if (found.type !== "failed" || !stored || (isWitness && stored.kind !== "fixed")) return found;
@@ -99,37 +121,59 @@ export class PlaylistDocuments {
 
   async #fetch(
     request: DocumentRequest,
-    { caller, isReserved, onBytes }: Reading,
-    wasLive = false,
+    { caller, isReserved, isAtEdge, onBytes }: Reading,
+    last: Stored | undefined,
   ): Promise<Stored | Failure> {
     const { url, range, maxBytes } = request;
     const key = keyOf(request, caller);
     const chunks: Uint8Array[] = [];
     const receive = () => (chunk: Uint8Array) => void chunks.push(chunk);
     const response = await this.#parts.fetcher.get(
-      { ...request, ...(!range && { codings: CODINGS }), receive, isPlaylist: true },
+      {
+        ...request,
+        ...(!range && { codings: CODINGS }),
+        validators: last?.validators,
+        receive,
+        isPlaylist: true,
+      },
       { caller, lane: folderOf(url.href), isUrgent: true, isReserved, onBytes },
     );
     const fail = (failure: Failure): Failure => {
-      const untilMs = this.#parts.clock.now() + (failure.retryAfterMs ?? (wasLive ? second : RETRY_MS));
+      const untilMs =
+        this.#parts.clock.now() + (failure.retryAfterMs ?? (last?.kind === "live" ? second : RETRY_MS));
       if (isOfOrigin(failure)) this.#failures.set(key, { failure, untilMs });
       return failure;
     };
     if (response.type === "failed") return fail(response);
     const { coding, date } = response.head;
-    const bytes = await decompress(Buffer.concat(chunks), { url, coding, maxBytes });
-    if (!Buffer.isBuffer(bytes)) return fail(bytes);
-    const stored: Stored = {
-      type: "fetched",
-      foundAt: response.url,
+    const keep = (content: Omit<Stored, "type" | "foundAt" | "offsetMs" | "atMs">): Stored => {
+      const atMs = this.#parts.clock.now();
+      const offsetMs = originTime(date, Date.now()) - atMs;
+      const stored = { ...content, type: "fetched", foundAt: response.url, offsetMs, atMs } as const;
+      this.#stored.set(key, stored);
+      return stored;
+    };
+    if (last && response.type === "unchanged") return keep(last);
+    const whole = await decompress(Buffer.concat(chunks), { url, coding, maxBytes });
+    if (!Buffer.isBuffer(whole)) return fail(whole);
+    const abridged = isAtEdge && !range ? await this.#abridge(whole, last?.middle) : undefined;
+    const bytes = abridged?.bytes ?? whole;
+    const kind = range ? "fixed" : kindOf(bytes);
+    const validators = strongValidators(response.head);
+    const isLong = kind === "live" && whole.length >= LONG_PLAYLIST_BYTES;
+    return keep({
       // A copy, as the result is a view of a larger buffer.
       compressed: new Uint8Array(deflateRawSync(bytes, { level: 1 })),
-      kind: range ? "fixed" : kindOf(bytes),
-      offsetMs: originTime(date, Date.now()) - this.#parts.clock.now(),
-      atMs: this.#parts.clock.now(),
-    };
-    this.#stored.set(key, stored);
-    return stored;
+      middle: abridged?.middle,
+      validators: isLong && hasValidator(validators) ? validators : undefined,
+      kind,
+    });
+  }
+
+  async #abridge(whole: Buffer, middle: Middle | undefined): Promise<Abridged | undefined> {
+    const { options } = this.#parts;
+    const read = async ({ offset, sizeBytes }: ByteRange) => whole.subarray(offset, offset + sizeBytes);
+    return (middle && (await abridgeEnds(middle, { head: whole, read }, options))) ?? abridge(whole, options);
   }
 }
 

@@ -9,16 +9,22 @@ import type { CommonParts } from "../origin/common-parts.ts";
 import { OriginSlots } from "../origin/fetch-slots.ts";
 import { openDash } from "./dash/dash-presentation.ts";
 import { openHls } from "./hls.ts";
-import { mappedDocuments } from "./mapped-documents.ts";
+import type { MappedDocuments } from "./mapped-documents.ts";
+import type { ParsedPlaylists } from "./parsed-playlists.ts";
 import type { PlaylistDocuments, Reading } from "./playlist-documents.ts";
 import { fetchPlaylist, type Presentation, type TrackReading } from "./presentation.ts";
 
 interface PlaylistReaderParts extends CommonParts {
   readonly documents: PlaylistDocuments;
+  readonly mapped: MappedDocuments;
+  readonly parsed: ParsedPlaylists;
 }
 
 /** For those who read only the rendition that is watched. */
 export const MAX_TITLE_RENDITIONS = 1000;
+
+/** Each VOD viewer may have a playlist of its own, and those would evict the live ones. See `PlaylistPositions` for their cache. */
+const UNCACHED: Pick<ParsedPlaylists, "of"> = { of: async (_document, _context, parse) => parse() };
 
 /** Reads playlists of allowed origins. */
 export class PlaylistReader {
@@ -43,18 +49,20 @@ export class PlaylistReader {
     reading: Reading & { readonly maxRenditions?: number },
     work: (presentation: Presentation) => Promise<Result>,
   ): Promise<Result | Failure> {
-    const { documents, options, origins } = this.#parts;
+    const { documents, mapped, parsed, options, origins } = this.#parts;
     const { maxRenditions = options.manifestMaxRenditions, caller } = reading;
     const parts = {
       ...this.#parts,
       options: { ...options, manifestMaxRenditions: maxRenditions },
-      fetch: reading.isWitness ? mappedDocuments(reading, this.#parts) : documents.for(reading),
+      fetch: (reading.isWitness ? mapped : documents).for(reading),
+      parsed: reading.isAtEdge ? parsed : UNCACHED,
     };
     const read = async (): Promise<Result | Failure> => {
       const document = await fetchPlaylist(url, parts);
       if (document.type === "failed") return document;
-      const isMpd = /<(\w{1,32}:)?MPD[\s>]/.test(document.text);
-      const opened = openHls(document, parts) ?? (isMpd ? await openDash(document, parts) : undefined);
+      const isMpd = () => /<(\w{1,32}:)?MPD[\s>]/.test(document.text);
+      const opened =
+        (await openHls(document, parts)) ?? (isMpd() ? await openDash(document, parts) : undefined);
       if (!opened)
         return failed("playlist-malformed", `${withoutQuery(url.href)} is not an HLS playlist or an MPD.`);
       return opened.type === "failed" ? opened : work(opened);

@@ -5,6 +5,7 @@ import type { Problems } from "../common/problems.ts";
 import type { Section } from "../common/section.ts";
 import type { AllowedOrigins } from "../origin/allowed-origins.ts";
 import type { Sign } from "../origin/bucket.ts";
+import type { ParsedPlaylists } from "./parsed-playlists.ts";
 
 /**
  * A stream at one moment, whatever its format: an HLS playlist with the media playlists that it names, or an MPD. All its
@@ -22,6 +23,7 @@ export interface Presentation {
 /** What reading a presentation takes. */
 export interface ReaderParts {
   readonly fetch: FetchDocument;
+  readonly parsed: Pick<ParsedPlaylists, "of">;
   readonly origins: AllowedOrigins;
   readonly problems: Pick<Problems, "leftOut">;
   readonly options: ManifestOptions;

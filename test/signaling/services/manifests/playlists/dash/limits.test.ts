@@ -8,7 +8,13 @@ import { fc } from "#test/support/fast-check.ts";
 import { fullTest } from "#test/support/full.ts";
 import { root } from "../../../../../../scripts/root.ts";
 import { stage } from "../../../../../support/signaling/manifest-stage.ts";
-import { mpd, NUMBERED, period, readerStage } from "../../../../../support/signaling/reader-stage.ts";
+import {
+  mpd,
+  NUMBERED,
+  period,
+  readerStage,
+  timeline,
+} from "../../../../../support/signaling/reader-stage.ts";
 
 fullTest(
   "hostile MPDs get a typed refusal and a long one is read, in 128 MB of heap and without further fetches",
@@ -120,3 +126,31 @@ fullTest(
     for (const path of Object.keys(files)) assert.equal(await failure(path), "400 playlist-not-live");
   },
 );
+
+test("the short cut for a timeline's entries gives what the XML parser does", async () => {
+  const entry = fc.constantFrom(
+    ...[
+      '<S d="2"/>',
+      '\n\t<S t="7" d="3" r="4" />',
+      '<S r="1" d="2"/>',
+      '<S d="2" r="-1"/>',
+      '<S d="2"></S>',
+      "x",
+    ],
+    ...[
+      '<!-- <SegmentTimeline><S d="9"/> -->',
+      '<![CDATA[<SegmentTimeline><S d="9"/>]]>',
+      '<S d="1" d="1"/>',
+      "<S",
+    ],
+    '</SegmentTimeline></SegmentTemplate><Other><SegmentTimeline><S d="9"/></SegmentTimeline></Other><SegmentTemplate><SegmentTimeline>',
+  );
+  const parse = (text: string) => parseXml(text).then(JSON.stringify, String);
+  await fc.assert(
+    fc.asyncProperty(fc.array(entry, { maxLength: 6 }), async (entries) => {
+      const text = mpd(period(timeline(entries.join(""))));
+      const [short, long] = [await parse(text), await parse(text.replaceAll("Timeline>", "Timeline >"))];
+      assert.equal(short, long);
+    }),
+  );
+});

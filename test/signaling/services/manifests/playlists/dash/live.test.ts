@@ -110,3 +110,12 @@ test("/manifest follows a live MPD that never changes, and into a period with ot
   headers.date = new Date(START + 8000).toUTCString();
   await lists("1.m4s", "2.m4s", "3.m4s", "ad/1.m4s", "ad/init.mp4", "init.mp4");
 });
+
+test("an unchanged MPD that was parsed earlier still follows the clock", async (t) => {
+  const { read, namesOf, setDate } = await readerStage(t, { isAtEdge: true });
+  const text = mpd(period(timeline('<S t="0" d="2" r="99"/>')), 'type="dynamic"');
+  for (const seconds of [10, 20]) {
+    setDate(1000 * seconds);
+    assert.equal(namesOf((await read("/a.mpd", text))[0]).at(-1), `/${seconds - 2}.m4s`);
+  }
+});

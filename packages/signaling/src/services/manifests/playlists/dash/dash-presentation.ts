@@ -17,7 +17,7 @@ import { tracksOf } from "./tracks.ts";
 export function openDash(document: PlaylistDocument, parts: ReaderParts): Promise<Presentation | Failure> {
   const { url, text, foundAt, originTimeMs, writtenAt, file } = document;
   return refusing(url, async (): Promise<Presentation> => {
-    const mpd = await parseMpd(text, foundAt);
+    const mpd = await parts.parsed.of(document, "mpd", () => parseMpd(text, foundAt));
     await setImmediate();
     const tracks = tracksOf(mpd, url, parts);
     if (tracks.size === 0 && mpd.periods.some(({ length }) => length > 0))

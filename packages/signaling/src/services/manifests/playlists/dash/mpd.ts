@@ -11,6 +11,8 @@ export interface Mpd {
   readonly live: { readonly startMs: number; readonly timeShiftMs: number } | undefined;
   readonly periods: readonly (readonly Representation[])[];
   readonly hasXlink: boolean;
+  /** Its memory, about. */
+  readonly sizeBytes: number;
 }
 
 /** A Representation in one period, with all that it inherits. */
@@ -67,8 +69,8 @@ const MAX_BASE_URL_CHARACTERS = 8 * MIB;
  * @throws MpdError
  */
 export async function parseMpd(text: string, foundAt: URL): Promise<Mpd> {
-  const { root, hasXlink } = await parseXml(text);
-  checkExpansion(root, foundAt);
+  const { root, hasXlink, sizeBytes: elementBytes } = await parseXml(text);
+  const sizeBytes = elementBytes + checkExpansion(root, foundAt);
   const written = root.children.find(({ name }) => name === "Location")?.text;
   const location = (written && URL.parse(written, foundAt)) || undefined;
   // At first, Shaka Player resolves URLs against `Location`, and dash.js against the MPD's own URL.
@@ -85,12 +87,12 @@ export async function parseMpd(text: string, foundAt: URL): Promise<Mpd> {
   const periods = periodsOf(root, scope).map((period) => period.filter((one) => hasFile(one, roots)));
   if (periods.length === 0) throw new MpdError("playlist-malformed", "has no Period");
   const { availabilityStartTime: date, timeShiftBufferDepth } = root.attributes;
-  if (!isLive) return { live: undefined, periods, hasXlink };
+  if (!isLive) return { live: undefined, periods, hasXlink, sizeBytes };
   // Players read a time without a zone as UTC.
   const startMs = date === undefined ? 0 : Date.parse(date.replace(/T[\d:.]+$/, "$&Z"));
   if (Number.isNaN(startMs)) throw new MpdError("playlist-malformed", "has an invalid availabilityStartTime");
   const timeShiftMs = (secondsOf(timeShiftBufferDepth) || Number.POSITIVE_INFINITY) * second;
-  return { live: { startMs, timeShiftMs }, periods, hasXlink };
+  return { live: { startMs, timeShiftMs }, periods, hasXlink, sizeBytes };
 }
 
 /** Without a template or a list, the base URL has to name the file. */
@@ -105,8 +107,8 @@ function folderOf({ origin, pathname }: URL): string {
 
 const LEVELS: readonly string[] = ["MPD", "Period", "AdaptationSet", "Representation"];
 
-/** The `BaseURL`s of each level multiply with those above it. @throws MpdError */
-function checkExpansion(root: XmlElement, foundAt: URL): void {
+/** The `BaseURL`s of each level multiply with those above it. Returns the characters of all. @throws MpdError */
+function checkExpansion(root: XmlElement, foundAt: URL): number {
   const counts = LEVELS.map(() => 0);
   let characters = 0;
   const visit = ({ children }: XmlElement, level: number, above: { count: number; length: number }): void => {
@@ -124,6 +126,7 @@ function checkExpansion(root: XmlElement, foundAt: URL): void {
       if (child.name === LEVELS[level + 1]) visit(child, level + 1, { count, length });
   };
   visit(root, 0, { count: 1, length: foundAt.href.length });
+  return characters;
 }
 
 function named({ children }: XmlElement, name: string): XmlElement[] {
