@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sentBytes } from "#bench/support/internet/access-log.ts";
-import { audienceResults } from "#bench/support/internet/audience-results.ts";
+import { requestCount, sentBytes } from "#bench/support/internet/access-log.ts";
+import { audienceResults, latencyResults } from "#bench/support/internet/audience-results.ts";
 import { evening } from "#bench/support/internet/audiences.ts";
 import { internetOptions } from "#bench/support/internet/options.ts";
 import { PROFILES } from "#bench/support/internet/profiles.ts";
-import { reportedPerSaved } from "#bench/support/internet/savings.ts";
+import { bytesFromPeers, cpuPerMb, reportedPerSaved } from "#bench/support/internet/savings.ts";
 
 test("without arguments the internet bench runs page and vod in the city", () => {
   const { scenarios, world } = internetOptions([]);
@@ -114,4 +114,38 @@ test("the origin's log is summed by path, for one home or for all", () => {
     .join("");
   assert.equal(sentBytes(log, { paths: ["/a.png"] }), 135);
   assert.equal(sentBytes(log, { paths: ["/a.png"], address: "198.18.2.2" }), 35);
+});
+
+test("an access check without a body counts as a request, also from the service", () => {
+  const log = [
+    "198.19.0.2 0 /0.ts 200 200 1.000 0.000 -",
+    "198.18.1.2 1 /0.ts 201 206 1.000 0.000 bytes=0-0",
+    "",
+  ];
+  assert.equal(requestCount(log.join("\n"), { paths: ["/0.ts"] }), 2);
+});
+
+test("latency is the packager's clock less the playhead, and each viewer counts once", () => {
+  const stream = { startedAt: 1_000_000, segmentSeconds: 4 };
+  const stalled = [1_024_000, 1_026_000].map((at) => ({ at, segment: 3, offsetSeconds: 1 }));
+  const late = [{ at: 1_040_000, segment: 5, offsetSeconds: 0 }];
+  const viewers = [{ playheads: stalled }, { playheads: late }, { playheads: [] }];
+  assert.deepEqual(latencyResults(viewers, stream), { latencyS: 16 });
+  assert.deepEqual(latencyResults([{}], stream), {});
+});
+
+test("a player has from peers what it loaded and the origin did not send", () => {
+  const segments = ["/a", "/b", "/c", "/d"].map((path) => ({ path, bytes: 100 }));
+  const responses = ["/a", "/a", "/b", "/d"].map((path) => ({ path, bodyBytes: 70 }));
+  assert.equal(bytesFromPeers(["/a", "/b", "/c", "/c"], segments, responses), 130);
+});
+
+test("CPU time for each MB is that beyond the plain player's, for both directions", () => {
+  const rivulet = { plainCpuS: 4, peerCpuS: 10, peerFromPeersMB: 20, peerToPeersMB: 10 };
+  assert.deepEqual(cpuPerMb({ ...rivulet, p2pmlCpuS: 9, p2pmlFromPeersMB: 10, p2pmlToPeersMB: 10 }), {
+    peerCpuMsPerMB: 200,
+    p2pmlCpuMsPerMB: 250,
+    cpuPerMBRatio: 0.8,
+  });
+  assert.throws(() => cpuPerMb(rivulet), /"p2pml" exchanged no video/);
 });

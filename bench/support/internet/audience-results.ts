@@ -1,6 +1,15 @@
 import { median } from "../../../test/support/median.ts";
 import { mean, sum } from "../results.ts";
 
+export interface Playhead {
+  /** Ms since 1970. */
+  readonly at: number;
+  /** The media sequence number. */
+  readonly segment: number;
+  /** From that segment's start. */
+  readonly offsetSeconds: number;
+}
+
 export interface AudienceViewer {
   /** Null if it saw none. */
   readonly firstFrameMs: number | null;
@@ -8,6 +17,8 @@ export interface AudienceViewer {
   readonly stallMs: number;
   readonly loadedPaths: readonly string[];
   readonly playedPaths: readonly string[];
+  /** Only hls.js has them. */
+  readonly playheads?: readonly Playhead[] | undefined;
 }
 
 export interface PublishedSegment {
@@ -53,6 +64,17 @@ export function audienceResults(
     viewers: viewers.length,
     neverStarted: viewers.length - firstFrames.length,
   };
+}
+
+/** The viewers' mean distance from the live edge. `startedAt`: when segment 0 began by the packager's clock, ms since 1970. */
+export function latencyResults(
+  viewers: readonly Pick<AudienceViewer, "playheads">[],
+  { startedAt, segmentSeconds }: { readonly startedAt: number; readonly segmentSeconds: number },
+): Record<string, number> {
+  const behindMs = ({ at, segment, offsetSeconds }: Playhead): number =>
+    at - startedAt - 1000 * (segment * segmentSeconds + offsetSeconds);
+  const means = viewers.flatMap(({ playheads }) => (playheads?.length ? mean(playheads.map(behindMs)) : []));
+  return means.length === 0 ? {} : { latencyS: mean(means) / 1000 };
 }
 
 /** The playback of the viewers on recorded downlinks, if there are any. */

@@ -5,6 +5,7 @@ import { type Media, openMedia } from "../media-library.ts";
 import {
   type AudienceViewer,
   audienceResults,
+  latencyResults,
   type PublishedSegment,
   tracedResults,
 } from "./audience-results.ts";
@@ -61,6 +62,9 @@ export async function audienceRound(
   const liftLimit =
     audience.egressMbit === undefined ? undefined : await network.limitEgress(audience.egressMbit);
   await Promise.all(channels.map((channel) => channel.start()));
+  const { segmentSeconds } = audience;
+  // A channel starts with a whole window.
+  const startedAt = Date.now() - 1000 * LIVE.windowSegments * segmentSeconds;
   await pause(LEAD_MS);
 
   const ended = new AbortController();
@@ -79,7 +83,11 @@ export async function audienceRound(
   const filter = { paths: [...segments.keys()] };
   const sent = { bytes: site.sentBytes(filter), requests: site.requestCount(filter) };
   const onTraces = bySeat.filter((_, index) => audience.seats[index]?.trace).flat();
-  return { ...audienceResults(bySeat.flat(), segments, sent), ...tracedResults(onTraces, segments) };
+  return {
+    ...audienceResults(bySeat.flat(), segments, sent),
+    ...latencyResults(bySeat.flat(), { startedAt, segmentSeconds }),
+    ...tracedResults(onTraces, segments),
+  };
 }
 
 function openStream({ kbits, segmentSeconds, durationMs }: Audience): Promise<Media> {
@@ -130,6 +138,7 @@ async function watchInTurn(given: {
         ...window.bench.report(),
         loadedPaths: window.loadedPaths,
         playedPaths: window.playedPaths,
+        playheads: window.playheads,
       })),
     );
     await tab.close();

@@ -4,9 +4,11 @@ import { browserMemory, browserSeconds, folderBytes } from "../browser-processes
 import { openMedia } from "../media-library.ts";
 import type { MediaRecipe } from "../media-recipes.ts";
 import { sum } from "../results.ts";
+import type { VideoSegment } from "../video-site.ts";
 import type { LinkRates } from "./network.ts";
 import { type Player, publishPlayerPage } from "./player-page.ts";
 import { publishVideo } from "./published-video.ts";
+import { bytesFromPeers, cpuPerMb } from "./savings.ts";
 import { SITE_URL } from "./site.ts";
 import { type InternetStage, type Measurements, SETTLE_MS } from "./stage.ts";
 import { assertPlayed } from "./video-rounds.ts";
@@ -95,7 +97,8 @@ export async function playbackRound(stage: InternetStage): Promise<Measurements>
       return named(visit.variant, await play(stage, visit));
     }),
   );
-  return Object.assign({}, ...measured);
+  const all: Measurements = Object.assign({}, ...measured);
+  return { ...all, ...cpuPerMb(all) };
 }
 
 /** A lone viewer loads a long video to its end, as fast as the link allows. */
@@ -124,7 +127,7 @@ interface Visit {
   readonly variant: Variant;
   /** Of the player's page. */
   readonly path: string;
-  readonly segmentPaths: readonly string[];
+  readonly segments: readonly VideoSegment[];
   /** With a new profile, and an empty tab. */
   readonly visitor: Visitor;
   readonly page: Page;
@@ -146,8 +149,7 @@ async function prepareVisit(stage: InternetStage, variant: Variant, homeIndex: n
   const neighbour = hasPeer ? await stage.visitor(homeIndex) : undefined;
   const seeder = neighbour && (await openSeeder(neighbour, path));
   const visitor = await Visitor.launch(network.addHome(), site);
-  const segmentPaths = segments.map((segment) => segment.path);
-  return { variant, path, segmentPaths, visitor, page: await visitor.newProfileTab(), neighbour, seeder };
+  return { variant, path, segments, visitor, page: await visitor.newProfileTab(), neighbour, seeder };
 }
 
 async function openSeeder(neighbour: Visitor, path: string): Promise<Tab> {
@@ -173,7 +175,8 @@ async function bufferToEnd(page: Page): Promise<void> {
 
 /** The visitor downloads from the seeder. Halfway through, a new viewer replaces that one, and downloads from the visitor. */
 async function play({ site, network }: InternetStage, visit: Visit): Promise<Measurements> {
-  const { visitor, page, path, neighbour, seeder } = visit;
+  const { visitor, page, path, segments, neighbour, seeder } = visit;
+  const startedAt = Date.now();
   const { durationMs, sampleMs } = PLAYBACK;
   const idleSeconds = browserSeconds(visitor.pid);
   let peakBytes = 0;
@@ -191,15 +194,30 @@ async function play({ site, network }: InternetStage, visit: Visit): Promise<Mea
   clearInterval(sampler);
   const cpuSeconds = browserSeconds(visitor.pid) - idleSeconds;
   const report = await page.evaluate(() => window.bench.report());
+  const [loaded = [], loadedByNewcomer = []] = await Promise.all(
+    [page, newcomer?.page].map((each) => each?.evaluate(() => window.loadedPaths)),
+  );
   const profileBytes = folderBytes(visitor.profile);
   await Promise.all([visitor.close(), newcomer?.close()]);
   assertPlayed([report]);
   await pause(SETTLE_MS);
+  // The seeder, who has the newcomer's address, has loaded all before the start.
+  const responses = site.responses().filter((response) => response.startedAt >= startedAt);
+  const megabytesFromPeers = (paths: readonly string[], { address }: Visitor): number =>
+    bytesFromPeers(
+      paths,
+      segments,
+      responses.filter((response) => response.address === address),
+    ) / 1e6;
   return {
     CpuS: cpuSeconds,
     PeakMemoryMB: peakBytes / 1e6,
     ProfileMB: profileBytes / 1e6,
-    OriginMB: site.sentBytes({ paths: visit.segmentPaths, address: visitor.address }) / 1e6,
+    OriginMB: site.sentBytes({ paths: segments.map((each) => each.path), address: visitor.address }) / 1e6,
+    ...(neighbour && {
+      FromPeersMB: megabytesFromPeers(loaded, visitor),
+      ToPeersMB: megabytesFromPeers(loadedByNewcomer, neighbour),
+    }),
     UplinkMB: network.uplinkBytes([visitor.home]) / 1e6,
     Stalls: report.stalls,
   };
