@@ -4,7 +4,7 @@ import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { Input } from "../../engine/io.ts";
-import { mathRandom, randomBytes, webCryptoSha256 } from "../../platform/crypto.ts";
+import { mathRandom, randomBytes, sha256 } from "../../platform/crypto.ts";
 import { type FromPagePeers, WorkerTransport } from "../../platform/webrtc/transferred-channels.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { AfterPage, Delivery, PageEffect } from "../../runtime/engine-runner.ts";
@@ -88,7 +88,7 @@ export class EngineHost {
     this.#prepared = prepareEngine({
       platform: { now: () => performance.now(), random: mathRandom, randomBytes },
       transport: this.#transport,
-      hasher: webCryptoSha256(),
+      hasher: sha256,
       store,
       problem: (error) => this.#send({ type: "problem", error }),
       // A worker ends with its page, and gets no time to write what it held back.
