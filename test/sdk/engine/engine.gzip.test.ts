@@ -138,6 +138,15 @@ test("the request window holds as many bytes on the wire, whether or not they ar
   assert.deepEqual([measured(4).meter.total, measured(4).wireMeter.total], [4 * length, length]);
 });
 
+test("a segment is never tried, whatever its media type", () => {
+  const isTried = (path: string) =>
+    new Compressibility().shouldTry(
+      { ...FILE, path, mediaType: "application/octet-stream" } as Resource,
+      CHUNK,
+    );
+  assert.deepEqual(["7.m4s", "7.ts?v=2", "7.m4s.bin"].map(isTried), [false, false, true]);
+});
+
 test("compressed formats are never tried, other incompressible files hardly, and a later part that shrinks is found", () => {
   const tries = (mediaType: string | undefined, shrinks: (chunk: number) => boolean) => {
     const [compressibility, file] = [new Compressibility(), { ...FILE, mediaType } as Resource];

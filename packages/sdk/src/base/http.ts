@@ -13,6 +13,11 @@ export function isCompressible(mediaType: string | undefined): boolean {
   return !COMPRESSED_FORMATS.test(mediaType ?? "");
 }
 
+/** True for the path of an HLS or DASH segment, by the extensions that only those have. */
+export function isSegmentPath(path: string): boolean {
+  return /\.(ts|m4s)(\?|$)/.test(path);
+}
+
 /**
  * True for a path or URL of a file that is stored compressed. Servers may send it with a Content-Encoding, and the
  * browser then decodes it to other bytes than the manifest lists.

@@ -1,5 +1,6 @@
 import { ByteCache } from "../base/byte-cache.ts";
 import { concatBytes, MIB, toHex } from "../base/bytes.ts";
+import { isSegmentPath } from "../base/http.ts";
 import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { matchesPiece } from "../content/piece-hash.ts";
@@ -100,7 +101,7 @@ export class VerifiedPieces {
     const resource = this.#geometry.resourceOf(piece);
     const { path, sizeBytes } = this.#geometry.resource(resource);
     // The store would leave room for the site's own copy of each large segment.
-    const fileBytes = /\.(ts|m4s)(\?|$)/.test(path) ? 0 : sizeBytes;
+    const fileBytes = isSegmentPath(path) ? 0 : sizeBytes;
     const { first, count } = this.#geometry.piecesOf(resource);
     let missing = first + count - 1;
     while (missing >= first && this.#verified.has(missing)) missing--;

@@ -1,5 +1,5 @@
 import { KIB } from "../../base/bytes.ts";
-import { isCompressible } from "../../base/http.ts";
+import { isCompressible, isSegmentPath } from "../../base/http.ts";
 import type { Resource } from "../../content/manifest.ts";
 
 /** A smaller chunk fits into one packet anyway. */
@@ -17,6 +17,8 @@ export class Compressibility {
   /** Call once for each chunk, and `tried` if this returned true. */
   shouldTry(file: Resource, chunkBytes: number): boolean {
     if (chunkBytes < MIN_CHUNK_BYTES || !isCompressible(file.mediaType)) return false;
+    // nginx and S3 send segments as application/octet-stream, and each new file would be tried again.
+    if (isSegmentPath(file.path)) return false;
     const backoff = this.#backoffs.get(file);
     if (!backoff) return true;
     if (backoff.left-- > 0) return false;
