@@ -92,3 +92,8 @@ test("the middle of a segment is sent in larger batches, unless playback waits f
   assert.equal(await middle({ ...ahead, playing: false }), "soon");
   assert.equal(await middle({ playing: true }), "soon");
 });
+
+test("a player is sent 8 MiB of a segment before it reads, unless it reads it as a stream", async () => {
+  assert.equal((await stored(undefined, { playing: true })).end(), 8 * MIB);
+  assert.equal((await stored(undefined, { playing: true, isStreamed: true })).end(), 256 * KIB);
+});

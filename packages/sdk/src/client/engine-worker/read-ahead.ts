@@ -91,5 +91,7 @@ export class ReadAhead {
 }
 
 function hasRoom({ want, sent, consumed }: Stream): boolean {
-  return sent - consumed < Math.min(MAX_BYTES, FIRST_BYTES + GROWTH * (consumed - want.start));
+  // A player reads all of a segment, and each step of the window would wake both threads.
+  const firstBytes = want.playing && !want.isStreamed ? MAX_BYTES : FIRST_BYTES;
+  return sent - consumed < Math.min(MAX_BYTES, firstBytes + GROWTH * (consumed - want.start));
 }
