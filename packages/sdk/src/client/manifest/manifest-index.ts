@@ -79,6 +79,8 @@ export class ManifestIndex {
   readonly #serves: Serves;
   readonly #byUrl: UrlMap<number>;
   readonly #validHashes = new Map<number, Promise<boolean>>();
+  #folder: string | undefined;
+  #siteFolder: string | undefined;
 
   constructor(parts: ManifestIndexParts) {
     this.#given = parts;
@@ -114,7 +116,8 @@ export class ManifestIndex {
 
   /** The URL of the folder that the manifest's paths are relative to. */
   get folder(): string {
-    return folderOf(this.base);
+    this.#folder ??= folderOf(this.base);
+    return this.#folder;
   }
 
   /** The part of a split manifest that can list a URL; undefined for a URL that the owner leaves to the browser. */
@@ -133,7 +136,9 @@ export class ManifestIndex {
 
   /** A resource's name in stats and events: its path, or its URL if that is not below the page's first manifest. */
   nameOf(index: number): string {
-    const siteFolder = folderOf(this.#given.urls?.siteBase ?? this.base);
+    // Called for each piece, and for each resource in the stats. Parsing URLs would be most of their cost.
+    this.#siteFolder ??= folderOf(this.#given.urls?.siteBase ?? this.base);
+    const siteFolder = this.#siteFolder;
     if (siteFolder === this.folder) return this.resource(index).path;
     const url = this.listedUrl(index);
     return url.startsWith(siteFolder) ? url.slice(siteFolder.length) : url;
