@@ -70,12 +70,17 @@ test("the start takes half of the player's timeout at most, and each wait uses s
 });
 
 test("a player at its buffer target loads the engine, if that takes a third of the buffer at most", () => {
-  const loads = (dueInMs: number, bodyMs: number, targetMs?: number) =>
-    dueInMs > engineBufferMs(engineLoadMs(75_000, bodyMs), { dueInMs, targetMs, durationMs: 2000 });
+  const loads = (dueInMs: number, bodyMs: number, targetMs?: number, viewers = 6) =>
+    dueInMs > engineBufferMs(engineLoadMs(75_000, bodyMs), { dueInMs, targetMs, durationMs: 2000 }, viewers);
   assert.equal(loads(4000, 300, 4000), true);
   assert.equal(loads(2500, 300, 4000), false, "the buffer can still grow");
   assert.equal(loads(4000, 600, 4000), false, "the link has no room");
-  assert.equal(loads(8000, 600, 8000), false, "nor with a longer buffer");
+  assert.equal(loads(8000, 600, 8000), true, "a longer buffer has");
+  assert.deepEqual(
+    [12, 13].map((viewers) => loads(100, 600, 4000, viewers)),
+    [false, true],
+    "a crowd cannot wait",
+  );
   assert.deepEqual(
     [loads(4000, 300), loads(4000, 300, 30_000), loads(9000, 300, 30_000)],
     [false, false, true],

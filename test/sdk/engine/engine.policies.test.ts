@@ -44,24 +44,6 @@ test("each peer has its own order for equally rare pieces", () => {
   assert.notDeepEqual(orders[0], orders[1]);
 });
 
-test("viewers begin a live segment at different pieces, and go round it in either direction", () => {
-  const inSequence = { first: 40, count: 32 };
-  const pieces = Array.from({ length: 32 }, (_, at) => ({
-    ...due(40 + at, 1000),
-    window: { ...FILE, kind: "playing" } as const,
-  }));
-  const orders = [100_000_001, 500_000_002, 900_000_003, 1_700_000_004].map((salt) => {
-    const rank = (one: DuePiece) =>
-      new RarestFirst(salt).rank(one, { availability: 1 + (one.piece % 3), inSequence, now: 0 });
-    return [...pieces].sort((a, b) => rank(a) - rank(b)).map(({ piece }) => piece);
-  });
-  assert.equal(new Set(orders.map(([first]) => first)).size, 4);
-  const steps = orders.map((order) => [
-    ...new Set(order.slice(1).map((piece, at) => (32 + piece - (order[at] as number)) % 32)),
-  ]);
-  assert.deepEqual(new Set(steps.map(String)), new Set(["1", "31"]));
-});
-
 test("each of many peers is assigned about equally many blocks, and each block has one", () => {
   const identities = Array.from({ length: 10 }, (_, n) => identityOf(peerNo(n * 7919 + 1), CONTENT.content));
   const times = new Map<number, number>();

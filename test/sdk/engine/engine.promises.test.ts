@@ -144,33 +144,6 @@ test("the distrust is short for a bad minute's broken promises and then doubles,
   assert.ok(record.isTrusted(now + 1));
 });
 
-test("a fallback takes along no pieces of a live segment that still have time", () => {
-  const fetched = (coalesceMs: number) => {
-    const { stage, publish, serve } = liveViewer();
-    const { promise, play } = publish(6);
-    promise();
-    play({ firstByteMs: 1000, minBytesPerSecond: 2 * CHUNK, reorderMs: 10 * second, coalesceMs });
-    return serve(stage.wait(900)).length;
-  };
-  assert.deepEqual([fetched(250), fetched(2000)], [1, 5]);
-});
-
-test("a viewer that catches up fetches a segment's pieces steadily, and first those that no peer has", () => {
-  const { stage, publish, serve } = liveViewer();
-  const { first, promise, play } = publish(6);
-  promise();
-  stage.receives(B, CHOKE);
-  const catchUp = { fromMs: 500, untilMs: 2300 };
-  play({ firstByteMs: 2900, minBytesPerSecond: 1e9, reorderMs: 10 * second, coalesceMs: 250, catchUp });
-  stage.receives(B, { type: "have", handle: 1, request: 0, pieces: [first, first + 1] });
-  const steps = [400, 100, 300, 300, 300].map((ms) => serve(stage.wait(ms)));
-  assert.deepEqual(
-    steps.map(({ length }) => length),
-    [0, 1, 1, 1, 1],
-  );
-  assert.deepEqual(new Set(steps.flat()), new Set([2, 3, 4, 5].map((at) => first + at)));
-});
-
 test("a page that uploads again unchokes the peers that it had served, although they want nothing now", () => {
   const stage = new Stage();
   stage.add(undefined, ALL);
@@ -180,27 +153,35 @@ test("a page that uploads again unchokes the peers that it had served, although 
   assert.equal(sent(stage.input({ type: "upload-allowed", allowed: true }), "unchoke", A).length, 1);
 });
 
-test("after a fallback in a large audience, the next segment catches up early", () => {
+/** How long a live viewer among `members` waits for each of many blocks that a peer promises and never sends. */
+function takeoversMs(members: number): number[] {
   const live = liveContent(1);
   const { content } = live;
-  const stage = new Stage({ snubAfterMs: 60 * second });
+  const stage = new Stage({ snubAfterMs: 600 * second, pingAfterMs: 600 * second });
   stage.input({ type: "tracker", tracker: { state: "up" } });
   stage.add(live);
-  stage.input({ type: "candidates", content, candidates: [], members: 100, intervalMs: 120 * second });
-  stage.meet(A, { content: live });
-  stage.wait(2 * second);
+  stage.input({ type: "candidates", content, candidates: [], members, intervalMs: 600 * second });
   const origin = { bytesPerSecond: 1e9, firstByteMs: 0 };
-  const deadline = segmentFacts({ live: true, dueInMs: 4000, durationMs: 2000, lengthBytes: CHUNK, origin });
-  const waitsMs = [1, 2].map((want) => {
+  const deadline = segmentFacts({ live: true, dueInMs: 30_000, durationMs: 500, lengthBytes: CHUNK, origin });
+  return Array.from({ length: 10 }, (_, at) => {
+    const peer = peerNo(10 + at);
     const resource = stage.publish(live, 1);
     const { first } = live.geometry.piecesOf(resource);
-    stage.receives(A, { type: "expecting", handle: 1, request: 0, piece: first });
-    const wanted = { want, content, resource, start: 0, end: CHUNK, playing: true, deadline };
-    const waitMs = fallsBackAfterMs(stage, () => stage.input({ type: "wanted", want: wanted }));
+    stage.meet(peer, { content: live });
+    stage.receives(peer, { type: "expecting", handle: 1, request: 0, piece: first });
+    const want = { want: 100 + at, content, resource, start: 0, end: CHUNK, playing: true, deadline };
+    const waitMs = fallsBackAfterMs(stage, () => stage.input({ type: "wanted", want }));
     const { fetch = 0 } = of(stage.effects, "fetch-origin").at(-1) ?? {};
     stage.originBrings(fetch, [first], live);
     stage.input({ type: "origin-done", fetch });
+    stage.input({ type: "disconnected", peer });
     return waitMs;
   });
-  assert.deepEqual(waitsMs, [1900, 200]);
+}
+
+test("viewers of a large audience take over a promised block at different times, and most of them late", () => {
+  assert.deepEqual(new Set(takeoversMs(5)), new Set([3000]));
+  const waitsMs = takeoversMs(100);
+  assert.ok(new Set(waitsMs).size > 2 && waitsMs.every((ms) => ms >= 3000 && ms <= 3800), `${waitsMs}`);
+  assert.ok(waitsMs.filter((ms) => ms > 3400).length > 5, `${waitsMs}`);
 });

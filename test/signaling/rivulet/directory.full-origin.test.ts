@@ -65,6 +65,16 @@ test("a run of slow newcomers in a fast audience shows a full origin for 30 s", 
   );
 });
 
+test("in an audience of twenty, the origin then stays full while over a quarter blame it", () => {
+  const staysFull = (viewers: number, blaming: number) => {
+    const { announce } = audience();
+    for (let n = 0; n < viewers; n++) announce(n, true);
+    for (let n = blaming; n < viewers; n++) announce(n, false);
+    return Array.from({ length: 10 }, () => announce(0, true)).at(-1);
+  };
+  assert.deepEqual([staysFull(20, 6), staysFull(20, 5), staysFull(19, 6)], [true, false, false]);
+});
+
 test("slow viewers who come one by one are no such run, nor are viewers whose links vary", () => {
   const steady = audience();
   const told = Array.from({ length: 12 }, (_, n) => steady.announce(n, n >= 4, { afterMs: 1500 }));

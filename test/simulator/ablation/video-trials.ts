@@ -1,5 +1,5 @@
 import { second } from "#sdk/base/time.ts";
-import { eveningWorld } from "../audience/evening-world.ts";
+import { DISTANT, eveningWorld } from "../audience/evening-world.ts";
 import { type EventSettings, eventWorld, FULL_ORIGIN_KBIT } from "../audience/event-world.ts";
 import { mean, measure } from "../audience/measure.ts";
 import { Show } from "../audience/show.ts";
@@ -53,11 +53,10 @@ export const VIDEO_TRIALS = {
   "live-traces": (seed) => onTraces({ seed, viewers: 6 }, { links: "bursty", seconds: 60 }),
   "tight-links": tightLinks,
   evening: (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true })),
+  "distant-evening": (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true }, DISTANT)),
   "short-evening": (seed) => live(eveningWorld({ seed, viewers: 5, hasPeers: true }, { segmentSeconds: 2 })),
   "lossy-cdn": (seed) => event(seed, 6, { homes: "continent", originMbit: HD_CDN.originMbit }),
   "hd-mixed": (seed, scale) => event(seed, 100 * scale, { ...HD_CDN, homes: "mixed", seconds: 60 }),
-  "short-mixed": (seed, scale) =>
-    event(seed, 40 * scale, { ...HD_CDN, homes: "mixed", segmentSeconds: 2, seconds: 50 }),
 
   // The origin is full.
   event: (seed) => event(seed, 6, { scripts: "origin" }),

@@ -20,21 +20,45 @@ const OPENING_MS = { least: 200, most: 1200 };
 const GOOD_MS = { least: 3 * second, most: 9 * second };
 const FADE_MS = { least: 200, most: 1 * second };
 
+/** As `npm run bench -- internet evening --scale 0.625 --rtt 80 --loss 0.3`. */
+export const DISTANT: EventSettings = {
+  kbit: [500, 1250, 2500],
+  upMbit: 12.5,
+  roundTripMs: 80,
+  lossPercent: 0.3,
+};
+
 /** A small live audience on uneven lines with fading Wi-Fi, whose viewers change each minute. Its origin is a CDN. */
 export function eveningWorld(
   { seed, viewers, hasPeers }: Pick<ShowPlan, "seed" | "hasPeers"> & { readonly viewers: number },
-  { kbit = KBIT, segmentSeconds, seconds = 120, upMbit, fades = "on" }: EventSettings = {},
+  {
+    kbit = KBIT,
+    segmentSeconds,
+    seconds = 120,
+    upMbit,
+    fades = "on",
+    roundTripMs,
+    lossPercent = 0,
+  }: EventSettings = {},
 ): ShowPlan & { readonly span: Span } {
   const random = seededRandom(seed);
   const untilMs = seconds * second;
   const scale = upMbit === undefined ? 1 : upMbit / Math.max(...UPLINKS);
+  const { originRoundTripMs } = CONDITIONS.city;
+  const peerRoundTripMs = roundTripMs ?? CONDITIONS.city.peerRoundTripMs;
   const visits: Visit[] = [];
   for (let seat = 0; seat < viewers; seat++) {
     const place = seat % UPLINKS.length;
     // Drawn in any case, so that a seed has the same visits without them.
     const intervals = fadeIntervals(random, untilMs);
     const viewer: Viewer = {
-      host: { link: home("city", { upMbit: scale * (UPLINKS[place] as number) }) },
+      host: {
+        link: home("city", {
+          upMbit: scale * (UPLINKS[place] as number),
+          peerRoundTripMs,
+          loss: lossPercent / 100,
+        }),
+      },
       maxRendition: kbit.length - 1,
       shares: place < UPLOADERS,
       prefetches: true,
@@ -46,7 +70,6 @@ export function eveningWorld(
       visits.push({ viewer, joinsAt, watchedMs: 0, leavesAt: at, vanishes: false });
     }
   }
-  const { originRoundTripMs, peerRoundTripMs } = CONDITIONS.city;
   return {
     seed,
     hasPeers,

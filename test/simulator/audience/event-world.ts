@@ -27,6 +27,9 @@ export interface EventSettings {
   readonly returningPercent?: number | undefined;
   /** Whether the Wi-Fi of `evening` fades. */
   readonly fades?: "on" | "off" | undefined;
+  /** Between its homes. */
+  readonly roundTripMs?: number | undefined;
+  readonly lossPercent?: number | undefined;
   /** The downlinks of `traces`: recorded ones, or the kind that it generates. By default, all kinds in turn. */
   readonly traces?: readonly Trace[] | undefined;
   readonly links?: TraceKind | undefined;

@@ -165,7 +165,11 @@ export class Show {
     const loadEngine = hasPeers ? (then: () => void) => this.#loadScript(host, ENGINE_BYTES, then) : null;
     const bytes = PLAYER_BYTES + (hasPeers ? TAG_BYTES : 0);
     this.#loadScript(host, bytes, () =>
-      this.#play(visit, host, { loadEngine, sharesOrigin: scripts === "origin", joinedAt: visit.joinsAt }),
+      this.#play(visit, host, {
+        loadEngine,
+        viewers: () => this.watching.length + 1,
+        joinedAt: visit.joinsAt,
+      }),
     );
   }
 

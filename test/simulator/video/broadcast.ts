@@ -17,6 +17,8 @@ export interface BroadcastOptions {
 const CHAIN = "0".repeat(16);
 /** From the packager's writing a file until `rivulet manifest --watch` has listed it. Assumed. */
 const LISTING_MS = 50;
+/** The same until the manifest service has found it in a mapped playlist, and hashed it. */
+const PUSH_MS = 100;
 /** An entry's signature and header, and each resource's path and sizes. */
 const ENTRY_BYTES = 150;
 const RESOURCE_BYTES = 40;
@@ -80,6 +82,7 @@ export class Broadcast {
     if (this.end >= this.lastEnd) return;
     const index = this.#write();
     this.#queue.after(LISTING_MS, () => this.#list(index));
+    this.#queue.after(PUSH_MS, () => this.tracks.published(index));
     this.#queue.after(this.options.ladder.segmentMs, () => this.#publish());
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -25,8 +25,8 @@ export interface PlayerOptions {
   readonly prefetches?: boolean | undefined;
   /** Loads the engine's scripts, once the player is ahead. Null: a page without Rivulet. By default the engine runs already. */
   readonly loadEngine?: ((then: () => void) => void) | null;
-  /** Those scripts come from the segments' origin. */
-  readonly sharesOrigin?: boolean;
+  /** The size of the audience, as the signaling server tells a waiting page. */
+  readonly viewers?: () => number;
   /** When the page was opened, if its scripts took time. */
   readonly joinedAt?: number;
   /** The engine loads only after `wake`. */
@@ -106,6 +106,8 @@ export class SimPlayer {
   /** The rendition of each segment that it has loaded. */
   readonly renditions: number[] = [];
   #rendition = 0;
+  /** The resource of the last segment that had its hashes. */
+  #requested: number | undefined;
   #engine: "absent" | "loading" | "running" = "absent";
   #hasPeer: boolean;
   #mayLoadEngine = false;
@@ -238,7 +240,8 @@ export class SimPlayer {
       });
     };
     const buffering = { ...playback, targetMs, durationMs: ladder.segmentMs };
-    const isAhead = playback.dueInMs > engineBufferMs(this.#engineLoadMs, buffering);
+    const isAhead =
+      playback.dueInMs > engineBufferMs(this.#engineLoadMs, buffering, this.#options.viewers?.() ?? 0);
     if (isAhead) this.#loadEngine();
     if (!isAhead || this.#engine !== "loading") return begin();
     this.#waiting.push(begin);
@@ -324,7 +327,7 @@ export class SimPlayer {
     this.#totals.unlistedBytes += bytes;
     const before = this.host.originBytes;
     const abort = this.host.fetchPlainly(bytes, () => {
-      if (this.#options.sharesOrigin) this.#engineLoadMs = engineLoadMs(bytes, this.#queue.now - since);
+      this.#engineLoadMs = engineLoadMs(bytes, this.#queue.now - since);
       if (this.#options.loadEngine !== null)
         this.host.bandwidth.segmentEnded({ ...this.#stream, dueInMs: this.bufferMs, lengthBytes: bytes });
       if (this.#engine === "running") keep();
@@ -360,6 +363,7 @@ export class SimPlayer {
     const playing = this.#track.requested(segment, host.now);
     if (playing) host.input({ type: "playing", content: content.content, playing });
     this.#predictor.requested(segment);
+    this.#requested = resource;
     this.#prefetch();
   }
 
@@ -417,6 +421,10 @@ export class SimPlayer {
     const { content } = this.#playlist.content;
     const { shares, prefetches = shares } = this.#options;
     const runs = this.#isLow ? [] : this.#predictor.runs;
-    if (prefetches) this.host.input({ type: "prefetch", content, runs });
+    const ahead =
+      this.#isLow || this.#requested === undefined
+        ? undefined
+        : this.#predictor.after?.(this.#requested, 1)[0];
+    if (prefetches) this.host.input({ type: "prefetch", content, runs, ahead });
   }
 }

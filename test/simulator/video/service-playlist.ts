@@ -86,7 +86,6 @@ export class ServicePlaylist implements Playlist {
     }));
     this.#broadcast.hashRequests++;
     queue.after(this.#oneWayMs + HASHING_MS, () => {
-      for (const one of named) tracks.requested(one, this.#fileOf(one));
       tracks.follow(this.#onPush, segment.rendition);
       queue.after(this.#oneWayMs + origin.queueMs, () => this.#list(named));
     });

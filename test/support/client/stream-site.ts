@@ -82,11 +82,14 @@ export async function openStreamSite(
     });
     const { rivulet } = visitor;
     const counted = () => rivulet.stats.originBytes + rivulet.stats.peerBytes + rivulet.stats.storeBytes;
+    let playedBytes = 0;
     /** Checks each segment's bytes, and waits until it is counted. */
     async function play(playlist: string, segments: readonly TestSegment[], dueInMs = 60_000): Promise<void> {
       await rivulet.ready;
       for (const { path, bytes, offset, ...playback } of segments) {
-        const before = counted();
+        // A live segment may have been fetched, and counted, before the player requests it.
+        const before = playback.live ? playedBytes : counted();
+        playedBytes += bytes.byteLength;
         const headers =
           offset === undefined ? {} : { range: `bytes=${offset}-${offset + bytes.byteLength - 1}` };
         const response = await rivulet.fetch(path, {

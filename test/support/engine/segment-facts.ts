@@ -4,8 +4,6 @@ import type { SegmentFacts } from "#sdk/engine/transfer/segment-facts.ts";
 export const SMALL_AUDIENCE: Audience = {
   size: "small",
   watchedMs: 0,
-  sinceFallbackMs: Number.POSITIVE_INFINITY,
-  uplinkBytesPerSecond: 0,
   uploadBytesPerSecond: 0,
 };
 

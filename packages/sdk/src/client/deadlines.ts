@@ -143,9 +143,11 @@ const ENGINE_BYTES = 200_000;
 const MIN_SAMPLE_BYTES = 50_000;
 /** An origin's rate may fall to a fraction within a second, while an audience joins. */
 const ENGINE_MARGIN = 10;
-/** A player at its buffer target gains nothing by waiting, so a smaller margin has to do. A longer download shows a full origin. */
+/** A player at its buffer target gains nothing by waiting, so a smaller margin has to do. */
 const AT_TARGET_MARGIN = 3;
-const AT_TARGET_LOAD_MS = 1.3 * second;
+
+/** A full origin cannot fill the buffers of so many viewers, so each needs its peers at once. */
+const CROWD = 12;
 
 /** How long the engine takes to load from an origin that sent a segment in this time. */
 export function engineLoadMs(bytes: number, bodyMs: number): number {
@@ -153,8 +155,13 @@ export function engineLoadMs(bytes: number, bodyMs: number): number {
 }
 
 /** How much a player should have buffered before the engine loads, if that takes `loadMs`. */
-export function engineBufferMs(loadMs: number, { targetMs, durationMs = 0 }: Playback): number {
-  if (!targetMs || loadMs > AT_TARGET_LOAD_MS) return ENGINE_MARGIN * loadMs;
+export function engineBufferMs(
+  loadMs: number,
+  { targetMs, durationMs = 0 }: Playback,
+  viewers: number,
+): number {
+  if (viewers > CROWD) return 0;
+  if (!targetMs) return ENGINE_MARGIN * loadMs;
   return Math.min(ENGINE_MARGIN * loadMs, Math.max(AT_TARGET_MARGIN * loadMs, targetMs - durationMs / 2));
 }
 

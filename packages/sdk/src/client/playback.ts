@@ -25,6 +25,8 @@ export interface Playback {
   readonly latencyMs?: number | undefined;
   /** Nobody has started playback yet. With `seedWatched`, such segments do not make a title a watched one. */
   readonly isPreload?: boolean | undefined;
+  /** Playback is paused, or has not begun. */
+  readonly isPaused?: boolean | undefined;
   /** The URL of the HLS playlist or DASH MPD that the player was given. Rivulet finds the stream's manifest by it. */
   readonly playlist?: string | undefined;
   /** Whether that is a live stream, if the player knows. */

@@ -10,6 +10,12 @@ const ODDS_PER_MEMBER = 10;
 const LEAK_MS = 2000;
 /** Peers relieve the origin at once, so later findings are good while the cause lasts. */
 const ALARM_MS = 30_000;
+/**
+ * If the alarm ended then, newcomers would avoid peers and fill the origin again. So it lasts while this share blames the origin. Viewers
+ * on slow links have tried peers by then, and no longer do. A smaller audience may be mostly slow by chance.
+ */
+const LASTING_SHARE = 1 / 4;
+const MIN_LASTING_SIZE = 20;
 
 /** Tells a full origin from slow links, by how many members of a swarm blame it. */
 export class OriginCensus {
@@ -28,6 +34,8 @@ export class OriginCensus {
     const areEnough = this.#blaming >= MIN_BLAMING;
     if (areEnough && this.#score >= Math.log(ODDS_PER_MEMBER * this.size))
       [this.#score, this.#alarmAt] = [0, now];
+    const share = now < this.#alarmAt + ALARM_MS ? LASTING_SHARE : MAX_BLAMING_SHARE;
+    if (this.size >= MIN_LASTING_SIZE && this.#blaming > share * this.size) this.#alarmAt = now;
     return now < this.#alarmAt + ALARM_MS || (areEnough && this.#blaming > MAX_BLAMING_SHARE * this.size);
   }
 

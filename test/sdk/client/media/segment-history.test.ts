@@ -67,7 +67,8 @@ test("in a large audience too, unless the buffer is short or peers are known to 
       (dueInMs) => next({ dueInMs, live: true }, LARGE).deadline.peersFirstMs ?? 0,
     );
   assert.deepEqual(waits(viewer(4_000_000)), [0, 0, 2000, 2000, 0]);
-  assert.deepEqual(waits(viewer(400_000)), [0, 0, 500, 500, 0]);
+  assert.deepEqual(waits(viewer(400_000, 0, false)), [0, 0, 500, 500, 0]);
+  assert.deepEqual(waits(viewer(400_000)), [0, 0, 2000, 2000, 0], "a full origin is left no time");
   assert.deepEqual(waits(viewer(400_000, 100_000)), [0, 0, 0, 0, 0]);
 });
 

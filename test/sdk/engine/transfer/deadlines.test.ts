@@ -12,7 +12,7 @@ const MEASURED = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, 
 /** When the origin has to begin each missing one of five pieces, s. */
 function fallbacks(
   given: Partial<Deadline>,
-  { have = [] as number[], expected = [] as number[], requested = [] as number[], cursor = 0 } = {},
+  { have = [] as number[], expected = [] as number[], cursor = 0 } = {},
 ) {
   const deadline = { ...FIXED, ...given };
   const want = { want: 1, content, resource: 0, start: 0, end: 5 * CHUNK, deadline };
@@ -21,10 +21,7 @@ function fallbacks(
     missing: (piece) => !have.includes(piece),
     readAheadEnd: () => want.end,
   });
-  const times = fallbackTimes(geometry, due, (at) => {
-    const piece = due[at]?.piece ?? -1;
-    return requested.includes(piece) ? "first" : expected.includes(piece) ? "last" : "next";
-  });
+  const times = fallbackTimes(geometry, due, (at) => expected.includes(due[at]?.piece ?? -1));
   return times.map((ms) => ms / 1000);
 }
 
@@ -40,10 +37,6 @@ test("each piece from a peer postpones the earlier ones, up to `reorderMs`", () 
 
 test("the origin leaves for last what a peer is working on, and begins the rest as much earlier", () => {
   assert.deepEqual(fallbacks({ reorderMs: 9000 }, { expected: [0] }), [5, 1, 2, 3, 4]);
-});
-
-test("pieces that the origin was asked for postpone those before them", () => {
-  assert.deepEqual(fallbacks({ reorderMs: 9000 }, { requested: [3, 4] }), [3, 4, 5, 1, 2]);
 });
 
 test("the next piece is due within `stallMs`, however much time the whole has", () => {

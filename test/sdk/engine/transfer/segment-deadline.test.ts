@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Audience, segmentDeadline } from "#sdk/engine/transfer/segment-deadline.ts";
+import { segmentDeadline } from "#sdk/engine/transfer/segment-deadline.ts";
 import type { SegmentFacts } from "#sdk/engine/transfer/segment-facts.ts";
 import { SMALL_AUDIENCE, segmentFacts } from "#test/support/engine/segment-facts.ts";
 import { fc } from "#test/support/fast-check.ts";
@@ -122,30 +122,11 @@ const LIVE = {
   origin: FAST,
 };
 
-test("only a fast uplink in a large audience catches up, and only while peers are late", () => {
-  const late: Audience = {
-    ...SMALL_AUDIENCE,
-    size: "large",
-    sinceFallbackMs: 2000,
-    uplinkBytesPerSecond: 2_000_000,
-  };
-  const catchesUp = (audience: Partial<Audience>, facts: Partial<SegmentFacts> = {}) =>
-    segmentDeadline(segmentFacts({ ...LIVE, ...facts }), { ...late, ...audience }).catchUp !== undefined;
-  assert.ok(catchesUp({}));
-  for (const audience of [
-    { size: "small" },
-    { sinceFallbackMs: 30_000 },
-    { uplinkBytesPerSecond: 1_000_000 },
-  ] as const)
-    assert.equal(catchesUp(audience), false, JSON.stringify(audience));
-  for (const facts of [{ live: false }, { partMs: 500 }, { isVideo: false }, { dueInMs: 0 }])
-    assert.equal(catchesUp({}, facts), false, JSON.stringify(facts));
-});
-
-test("a live segment's ranges are not coalesced far ahead", () => {
-  const coalesceMs = (live: boolean) => deadlineOf(FAST, { ...LIVE, live }).coalesceMs;
-  assert.deepEqual([coalesceMs(true), coalesceMs(false)], [1000, undefined]);
-  assert.equal(segmentDeadline(segmentFacts(LIVE), { ...SMALL_AUDIENCE, size: "large" }).coalesceMs, 250);
+test("a large audience's takeovers are spread over one and a half segments", () => {
+  const takeoverMs = (delay: number) =>
+    segmentDeadline(segmentFacts({ ...LIVE, durationMs: 4000 }), { ...SMALL_AUDIENCE, size: "large" }, delay)
+      .takeoverMs;
+  assert.deepEqual([0, 0.5, 1].map(takeoverMs), [0, 3000, 6000]);
 });
 
 test("no wait for peers outlasts the player's timeout, not even beside a full origin", async () => {

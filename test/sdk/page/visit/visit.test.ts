@@ -45,7 +45,6 @@ function engineStartMs(
   });
   const { promise, resolve } = Promise.withResolvers<number>();
   class TimedVisit extends Visit {
-    protected readonly scriptUrl = undefined;
     protected readonly waitingSite = undefined;
 
     protected open(): Promise<AwakePage> {
@@ -55,7 +54,9 @@ function engineStartMs(
   }
   // With `patienceMs`, the engine starts without a peer.
   const options = { signal: "wss://signal.example", patienceMs: 1000 };
-  const visit = new TimedVisit({} as AppLoader, options, engineStart && { engineStart });
+  // An earlier test in this process may have left a reason for advice.
+  const loader = { load: () => Promise.reject(new Error("No such script.")) } as unknown as AppLoader;
+  const visit = new TimedVisit(loader, options, engineStart && { engineStart });
   const rivulet = new BaseRivulet(visit);
   t.after(() => rivulet.destroy());
   visit.start(options, true);

@@ -76,11 +76,7 @@ export class Headroom {
     const share = this.#hasRoom ? STAY_SHARE : 1;
     const needFor = (rate: number, spare: number) =>
       Math.max((live ? LIVE_RATIO : VOD_RATIO) * rate, rate + spare);
-    const need = Math.min(
-      AMPLE_RATIO * played,
-      needFor(played, SPARE_BYTES_PER_SECOND),
-      needFor(top, SPARE_BYTES_PER_SECOND / 2),
-    );
+    const need = Math.min(needFor(played, SPARE_BYTES_PER_SECOND), needFor(top, SPARE_BYTES_PER_SECOND / 2));
     const isRising = this.#hasRoom === false && origin > RISING * this.#origin;
     this.#ageMs = origin === this.#origin ? this.#ageMs + durationMs : 0;
     this.#origin = origin;
@@ -89,7 +85,8 @@ export class Headroom {
     const isOriginFast = origin >= Math.min(aboveLadder, share * need);
     const arePeersFast = (peers?.expected ?? 0) >= aboveLadder;
     const isFresh = this.#ageMs <= STALE_MS;
-    const isSteady = isOriginFast && isFresh && !isRising;
+    // A full origin may keep players in a rendition that takes only a small part of what it sends each, so that is no sign of health.
+    const isSteady = (isOriginFast || origin >= share * AMPLE_RATIO * played) && isFresh && !isRising;
     const mayWait = origin >= share * LIVE_RATIO * played || dueInMs >= durationMs + TIGHT_RESERVE_MS;
     const hasChosen = isSteady && this.#wasSteady;
     this.#hasRoom = origin >= aboveLadder || (hasChosen && mayWait) || (arePeersFast && isFresh);

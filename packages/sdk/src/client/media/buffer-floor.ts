@@ -4,11 +4,8 @@ import type { Playback } from "../playback.ts";
 /** Waiting for peers never takes a VOD buffer below this share of the player's target, or below this much. */
 const VOD_SHARE = 2 / 3;
 const MAX_VOD_FLOOR_MS = 20 * second;
-/**
- * The same for the mean of a live buffer: 60 %, and a margin for the time that players take to append a segment. The rest is
- * all the time that a segment has to reach an audience.
- */
-const LIVE_SHARE = 0.65;
+/** The same for the mean of a live buffer. The rest is all the time that a segment has to reach an audience. */
+const LIVE_SHARE = 0.5;
 /**
  * After the start or a seek, the buffer may reach its floor this much later than from a fast origin alone. A slow origin
  * needs long to make up for a wrong estimate, so the delay shrinks with its spare bandwidth.

@@ -27,6 +27,8 @@ export interface Predictor {
   requested(segment: Segment): void;
   /** The pieces of the coming segments of all tracks, the soonest first. */
   readonly runs: PieceRun[];
+  /** Up to `most` resources that follow this one, where that is no guess. */
+  after?(resource: number, most: number): number[];
 }
 
 /** `coming`: the next segments of each track. */

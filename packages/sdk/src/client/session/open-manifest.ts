@@ -11,7 +11,7 @@ import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import { loadManifest, type ManifestFile, withCache } from "../manifest/manifest-loader.ts";
 import { PlayedTrack } from "../media/playing.ts";
 import { type Predictor, SegmentPredictor } from "../media/segment-predictor.ts";
-import type { Line, LoadedSegment } from "../playback.ts";
+import { isVideoSegment, type Line, type LoadedSegment } from "../playback.ts";
 import type { OpenStreams } from "../response.ts";
 import { Adoption } from "../responses/adoption.ts";
 import { OriginDownloads } from "../responses/origin-downloads.ts";
@@ -79,6 +79,8 @@ export class OpenManifest {
   readonly #reportedProblems = new Set<string>();
   /** The player that requested a segment last, until it pauses buffering. */
   #buffering: { readonly playlist: string | undefined } | undefined;
+  /** The last request for a live video segment, if the next one's will differ only in the listed URL. */
+  #repeatable: { readonly resource: number; readonly init: PlainGet["init"] } | undefined;
   /** The files that are prefetched from their end. */
   readonly #fromEnd = new Set<number>();
   #isClosed = false;
@@ -107,6 +109,8 @@ export class OpenManifest {
         return part?.offset === 0 ? part.bytes : undefined;
       },
       read: (piece) => engine.pieces.read(piece),
+      requestAhead: (resource) =>
+        this.#repeatable && { url: manifest.listedUrl(resource), init: this.#repeatable.init },
       input,
       bandwidth: estimator,
       statistics,
@@ -194,6 +198,10 @@ export class OpenManifest {
     // The page may have called `destroy` meanwhile.
     if (this.#isClosed || !this.manifest.geometry.hasResource(index)) return undefined;
     if (isSegment(request)) this.#uploads.played(index, request.range !== null);
+    if (request.playback?.live && isVideoSegment(request.playback)) {
+      const isRepeatable = hasOnlyUrl(request, this.manifest.listedUrl(index));
+      this.#repeatable = isRepeatable ? { resource: index, init: request.init } : undefined;
+    }
     return this.#responder.respond(index, request);
   }
 
@@ -317,10 +325,12 @@ export class OpenManifest {
     for (const { first } of segments)
       if (geometry.has(first)) this.#uploads.allow(geometry.resourceOf(first));
     const runs = [...segments, ...fromEnd];
+    const last = this.#buffering && this.#repeatable;
     this.engine.input({
       type: "prefetch",
       content,
       runs: this.#parts.conditions.sharingLimit === "none" ? runs : [],
+      ahead: last && this.#predictor.after?.(last.resource, 1)[0],
       ...(fromEnd.length > 0 && { needsSlot: true }),
     });
   }
@@ -332,4 +342,10 @@ export class OpenManifest {
     for (let piece = first; piece < first + count; piece++) if (this.engine.has(piece)) available++;
     return available;
   }
+}
+
+/** True unless a playing player has added anything to the listed URL: a signature or a header may differ for each segment. */
+function hasOnlyUrl({ url, range, init, playback, isStoreOnly }: PlainGet, listedUrl: string): boolean {
+  const hasHeaders = range !== null || Object.keys(init?.headers ?? {}).length > 0;
+  return url === listedUrl && !hasHeaders && !playback?.isPaused && !isStoreOnly;
 }

@@ -1,7 +1,9 @@
-import type { PageWant, Want } from "../io.ts";
+import type { Deadline, PageWant, Want } from "../io.ts";
 import { uploadRate } from "../peers/peer.ts";
-import { type EngineState, type OpenContent, uploadLimit } from "../state.ts";
+import type { EngineState, OpenContent } from "../state.ts";
 import { type Audience, segmentDeadline } from "../transfer/segment-deadline.ts";
+import type { SegmentFacts } from "../transfer/segment-facts.ts";
+import { suppressionDelay } from "../transfer/turns.ts";
 import { announceTimeoutAt } from "./file-swarms.ts";
 
 /* What the engine knows of a video's audience, and the deadlines that follow from it. */
@@ -20,20 +22,24 @@ export function liveAudienceSize(state: EngineState, open: OpenContent): Audienc
 }
 
 export function audienceOf(state: EngineState, open: OpenContent): Audience {
-  const { now, peers, uploadAllowed } = state;
+  const { now, peers } = state;
   return {
     size: liveAudienceSize(state, open),
     watchedMs: now - (open.firstSegmentAt ?? now),
-    sinceFallbackMs: now - (open.fellBackAt ?? Number.NEGATIVE_INFINITY),
-    uplinkBytesPerSecond: uploadAllowed ? uploadLimit(state) : 0,
     uploadBytesPerSecond: uploadRate(peers.values(), now),
   };
+}
+
+function drawDeadline(state: EngineState, open: OpenContent, segment: SegmentFacts): Deadline {
+  const audience = audienceOf(state, open);
+  const delay = audience.size === "large" ? suppressionDelay(open.members ?? 0, state.random) : 0;
+  return segmentDeadline(segment, audience, delay);
 }
 
 export function withDeadline(state: EngineState, open: OpenContent, want: PageWant): Want {
   const { deadline } = want;
   if ("firstByteMs" in deadline) return { ...want, deadline };
-  return { ...want, segment: deadline, deadline: segmentDeadline(deadline, audienceOf(state, open)) };
+  return { ...want, segment: deadline, deadline: drawDeadline(state, open, deadline) };
 }
 
 /** A joining viewer requests a segment before the tracker has said how large the audience is. */
@@ -41,5 +47,5 @@ export function reviewAudience(state: EngineState, open: OpenContent): void {
   const size = liveAudienceSize(state, open);
   if (size === open.audienceSize) return;
   open.audienceSize = size;
-  open.transfer.wants.revise((segment) => segmentDeadline(segment, audienceOf(state, open)).peersFirstMs);
+  open.transfer.wants.revise((segment) => drawDeadline(state, open, segment).peersFirstMs);
 }

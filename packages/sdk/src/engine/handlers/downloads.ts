@@ -17,6 +17,7 @@ import { onFileWanted } from "./file-swarms.ts";
 import { applyCompression, sampleCompression } from "./origin-encoding.ts";
 import { trustedBandwidth } from "./origin-speed.ts";
 import { onSegmentWanted } from "./segments.ts";
+import { onSegmentPublished } from "./turns.ts";
 import { sendInterest } from "./updates.ts";
 import { creditPiece } from "./upload-limits.ts";
 
@@ -70,10 +71,14 @@ export function onPrefetch(
   input: Extract<Input, { type: "prefetch" | "background" }>,
 ): void {
   const { type, content, runs } = input;
-  const transfer = state.contents.get(content)?.transfer;
-  if (!transfer) return;
+  const open = state.contents.get(content);
+  if (!open) return;
+  const { transfer } = open;
   transfer.wants[type] = runs;
-  if (input.type === "prefetch") transfer.wants.prefetchNeedsSlot = input.needsSlot === true;
+  if (input.type === "prefetch") {
+    transfer.wants.prefetchNeedsSlot = input.needsSlot === true;
+    onSegmentPublished(state, open, input.ahead);
+  }
   transfer.expected.hasNews = true;
   abandonUnwanted(state, transfer);
   state.replanSoon = true;
@@ -117,7 +122,9 @@ export function onChunk(state: EngineState, peer: Peer, frame: ChunkFrame, wireB
   // A cancelled request's piece may have been evicted since.
   if (!transfer?.geometry.has(piece)) return;
   const { pieces } = transfer;
-  transfer.origin.status(transfer.geometry.resourceOf(piece)).chunkAt = state.now;
+  const status = transfer.origin.status(transfer.geometry.resourceOf(piece));
+  status.firstChunkAt ??= state.now;
+  status.chunkAt = state.now;
   if (wireBytes) sampleCompression(state, transfer, { piece, bytes: requested.length, wireBytes });
   // A peer with another manifest does not know our piece numbers.
   const isPiece = frame.piece === piece || (frame.handle === FILE_LIST && peer.bridge !== undefined);

@@ -12,7 +12,7 @@ import { reviewAudience } from "./audience.ts";
 import { checkConnectionsSoon } from "./connections.ts";
 import { abandonUnwanted, usedByOthers, yieldBackground } from "./downloads.ts";
 import { announceTimeoutAt, peersBeingDialled } from "./file-swarms.ts";
-import { arePeersFar, onOriginCancelled, onSegmentFallback } from "./segments.ts";
+import { onSegmentFallback } from "./segments.ts";
 import { isInterestExpected } from "./sharing.ts";
 
 /*
@@ -41,10 +41,10 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     suppliers,
     maxFetchers: OriginFetchers.size,
     mayBeLargeAudience: open.audienceSize !== "small",
-    arePeersFar: withOrigin && arePeersFar(state),
     // An origin fetcher may play another rendition, or not reach our position for an hour.
     fetchers: withOrigin && !transfer.wants.playing ? (open.fetchers?.members(state.now) ?? []) : [],
     hasOrigin: open.origin,
+    uploads: state.uploadAllowed,
     originSpeed: state.originSpeed,
     otherContents: usedByOthers(state, content),
     withOrigin,
@@ -52,7 +52,6 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   });
   if (withOrigin) onOriginPlanned(state, open, plan.wakeAt);
   for (const fetch of plan.cancel) state.effects.push({ type: "cancel-origin", fetch });
-  if (plan.cancel.length > 0) onOriginCancelled(state, open);
   // If no suggestions come, we pick for ourselves after `idleAfterMs`.
   const isIdle = plan.requests.length === 0 && !transfer.wants.isEmpty;
   if (isIdle && suppliers.some(({ serving, suggested }) => serving && suggested))
@@ -63,7 +62,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     const fetch = newId(state);
     const { resource, first, limit, whole, isOnPeers, reason } = run;
     transfer.origin.start({ ...run, fetch, at: state.now, next: first });
-    if (transfer.wants.playing) onSegmentFallback(state, open, run);
+    if (transfer.wants.playing || resource === transfer.wants.ahead) onSegmentFallback(state, open, run);
     state.effects.push({
       type: "fetch-origin",
       fetch,
@@ -73,6 +72,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
       count: limit - first,
       whole,
       ...(isOnPeers && { isOnPeers }),
+      ...(resource === transfer.wants.ahead && { isAhead: true }),
       ...(transfer.origin.status(resource).compressed && { isCompressed: true }),
       reason,
     });

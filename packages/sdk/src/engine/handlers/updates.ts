@@ -16,6 +16,7 @@ import { type EngineState, type OpenContent, planOriginNow, send } from "../stat
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { checkWantedFiles } from "./file-checks.ts";
 import { onSegmentPiece, sendExpectations } from "./segments.ts";
+import { onSegmentFetching } from "./turns.ts";
 
 /*
  * State updates between peers that have opened the same content: which pieces each has (`have`), wants (`interested`),
@@ -166,7 +167,8 @@ export function onInterested(state: EngineState, peer: Peer, frame: InterestedFr
 /** Each neighbour of a viewer sends several updates for each segment, so their plans are batched. */
 function replanAfterUpdate(state: EngineState, open: OpenContent | undefined): void {
   if (!open?.viewing) state.replan = true;
-  else if (open.transfer.wants.size > 0) [open.replanOrigin, state.replanSoon] = [true, true];
+  else if (open.transfer.wants.size > 0 || open.transfer.wants.ahead !== undefined)
+    [open.replanOrigin, state.replanSoon] = [true, true];
 }
 
 /*
@@ -188,7 +190,9 @@ export function onFetching(state: EngineState, peer: Peer, { handle, runs }: Fet
   // Repeating the frame is no progress.
   const isRepeated = before && runs.every(({ first }) => before.runs.some((run) => inRun(run, first)));
   remote.fetching = { runs, at: isRepeated ? before.at : state.now };
-  replanAfterUpdate(state, state.contents.get(remote.content));
+  const open = state.contents.get(remote.content);
+  if (open && !isRepeated) onSegmentFetching(state, open, peer, runs);
+  replanAfterUpdate(state, open);
 }
 
 /**

@@ -31,7 +31,11 @@ export function onPlaying(
   if (open.viewing.hasMatches && isLargeAudience(state, open)) dropUnusedPeer(state);
   const viewers = [...state.peers.values()].filter(({ isGuest }) => !isGuest).length;
   const isWithAll = viewers + 1 >= (open.members ?? Number.POSITIVE_INFINITY);
-  if (!open.viewing.requested(playing, !isWithAll && missingSources(state) > 0, now)) return;
+  const isDue = open.viewing.requested(playing, !isWithAll && missingSources(state) > 0, now);
+  // The audience has grown since the tracker counted it, and may no longer be small.
+  const hasGrown =
+    viewers >= Math.max(open.members ?? 0, state.options.targetConnections) && !isLargeAudience(state, open);
+  if (!isDue && !(hasGrown && open.transfer.geometry.isBroadcast)) return;
   for (const swarm of swarmsOf(open)) state.announcer.announceBy(swarm, now, ANNOUNCE_EVERY_MS);
 }
 

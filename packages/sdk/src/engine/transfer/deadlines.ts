@@ -91,10 +91,10 @@ export interface DueWindow {
   readonly since: number;
   /** See `Deadline`. */
   readonly peersFirstMs?: number | undefined;
-  readonly coalesceMs?: number | undefined;
+  readonly takeoverMs?: number | undefined;
   /** A player's segment of which no range may be requested; see `Want.isWholeOnly`. */
   readonly isWholeOnly?: boolean | undefined;
-  /** `prefetch`: not requested by the page yet, and never fetched from the origin. */
+  /** `prefetch`: not requested by the page yet. Only `Wants.ahead` may come from the origin. */
   readonly kind: "file" | "playing" | "prefetch";
   /** Set for a file that the origin compresses; see compressed-origin.ts. */
   readonly stream?: {
@@ -150,7 +150,6 @@ export function duePieces(
       stallMs,
       hasFixedStart,
       peersFirstMs,
-      coalesceMs,
     } = want.deadline;
     const end = readAheadEnd(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
@@ -172,7 +171,7 @@ export function duePieces(
       since,
       kind,
       peersFirstMs,
-      coalesceMs,
+      takeoverMs: want.deadline.takeoverMs,
       isWholeOnly: want.playing && want.isWholeOnly,
       ...(stream && { stream }),
     };
@@ -204,9 +203,6 @@ export function duePieces(
   return [...earliest.values()].sort((a, b) => a.dueAt - b.dueAt || a.piece - b.piece);
 }
 
-/** The order in which the origin would send pieces: those that it was asked for first, and those that a peer is working on last. */
-export type OriginOrder = "first" | "next" | "last";
-
 /**
  * For each piece, the latest start of an origin request that still completes its window in time if peers send nothing
  * more. Each piece from a peer postpones the others. A compressed stream has to send all bytes before a piece too,
@@ -215,14 +211,14 @@ export type OriginOrder = "first" | "next" | "last";
 export function fallbackTimes(
   geometry: Geometry,
   due: readonly DuePiece[],
-  orderOf: (index: number) => OriginOrder,
+  isOnItsWay: (index: number) => boolean,
 ): number[] {
   const times = new Array<number>(due.length);
   const laterBytes = new Map<DueWindow, number>();
-  const orders = due.map((_, index) => orderOf(index));
-  for (const order of ["last", "next", "first"])
+  // The origin would send those last that a peer is working on.
+  for (const isLast of [true, false])
     for (let index = due.length - 1; index >= 0; index--) {
-      if (orders[index] !== order) continue;
+      if (isOnItsWay(index) !== isLast) continue;
       const { piece, dueAt, latestAt, window } = due[index] as DuePiece;
       const bytes = (laterBytes.get(window) ?? 0) + geometry.length(piece);
       laterBytes.set(window, bytes);

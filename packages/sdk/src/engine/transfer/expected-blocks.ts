@@ -82,6 +82,11 @@ export class ExpectedBlocks {
     return known?.isOurs ? undefined : known?.from;
   }
 
+  /** We requested the block from the origin before any neighbour had promised it. */
+  isOurs(block: number): boolean {
+    return this.#blocks.get(block)?.isOurs === true;
+  }
+
   /** We request the block from the origin. */
   fetching(block: number, now: number): void {
     if (!this.#blocks.has(block)) this.#add(block, true).at = now;
@@ -90,6 +95,10 @@ export class ExpectedBlocks {
   /** Until this time the block is left to other viewers, even if none has promised it. */
   setTurn(block: number, at: number): void {
     dropOldest(this.#turns.set(block, at), MAX_EXPECTED);
+  }
+
+  hasTurn(block: number): boolean {
+    return this.#turns.has(block);
   }
 
   /** Until when peers are expected to bring the block; in the past if they are not. */

@@ -13,8 +13,6 @@ export interface OriginFetch {
   readonly at: number;
   /** It was assigned to another peer. */
   readonly takenOver: boolean;
-  /** It catches up, and so goes on although peers have its pieces; see `Deadline.catchUp`. */
-  readonly isEarly?: boolean;
   /**
    * The pieces that the plan commits to. For a long request only the next few, so that peers can take over the rest.
    */
@@ -38,7 +36,8 @@ interface ResourceStatus {
   hasLeftStream: boolean;
   /** The plain and the compressed size of the gzip chunks that peers sent. */
   readonly gzipSamples: { bytes: number; wireBytes: number };
-  /** When a peer last sent a chunk of it. */
+  /** When a peer first and last sent a chunk of it. */
+  firstChunkAt?: number;
   chunkAt: number;
   /** Its bytes differ from the manifest. */
   stale: boolean;

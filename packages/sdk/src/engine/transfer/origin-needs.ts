@@ -1,8 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { catchUp } from "./catch-up.ts";
 import { type DuePiece, type DueWindow, fallbackTimes } from "./deadlines.ts";
-import { type Candidate, fallbackPieces, savesRequests } from "./live-fallback.ts";
 import {
   type ExpectedSource,
   isKnownPeer,
@@ -29,8 +27,6 @@ export interface OriginNeeds {
   readonly needs: ReadonlyMap<number, Need>;
   /** Those of them that are assigned to another peer. */
   readonly takenOver: ReadonlySet<number>;
-  /** Those that are not overdue, and are requested to catch up. */
-  readonly early: ReadonlySet<number>;
   /** Due pieces that a known peer could send, given more time. */
   readonly withPeerSource: ReadonlySet<number>;
   /** Pieces of running origin requests that peers will send instead. */
@@ -44,7 +40,7 @@ export interface OriginNeeds {
  */
 type Need = "immediate" | "queued" | "coalesced";
 
-/** The default of `Deadline.coalesceMs`. */
+/** A range request also includes adjacent pieces that would fall back within this time. */
 export const COALESCE_MS = 2 * second;
 const LATE_PEER_MS = 1 * second;
 
@@ -76,8 +72,13 @@ function leavesRoomForDials(
 const SILENT_PEERS_MS = 3 * second;
 
 /** A fallback would slow the one copy that a full origin is sending for all. So it waits while peers make progress. */
-function originSparedUntil({ since, peersFirstMs }: DueWindow, chunkAt: number): number {
-  return peersFirstMs ? Math.min(since + peersFirstMs, Math.max(since, chunkAt) + SILENT_PEERS_MS) : 0;
+export function originSparedUntil(
+  { since, peersFirstMs, takeoverMs = 0 }: DueWindow,
+  chunkAt: number,
+): number {
+  return peersFirstMs
+    ? Math.min(since + peersFirstMs, Math.max(since, chunkAt) + SILENT_PEERS_MS + takeoverMs)
+    : 0;
 }
 
 /** See the option `smallResourceBytes`. */
@@ -85,14 +86,10 @@ export function isSmall({ geometry, options }: TransferState, piece: number): bo
   return geometry.resource(geometry.resourceOf(piece)).sizeBytes <= options.smallResourceBytes;
 }
 
-function fallsBackInRuns(input: OriginPlanInput, { window }: DuePiece): boolean {
-  return window.kind === "playing" && savesRequests(input);
-}
-
 export function originNeeds(input: OriginPlanInput): OriginNeeds {
   const { transfer, context, sources } = input;
   const { geometry, origin, options, pieces, wants } = transfer;
-  const { now, arePeersFar } = context;
+  const { now } = context;
   const needs = new Map<number, Need>();
   const takenOver = new Set<number>();
   const withPeerSource = new Set<number>();
@@ -110,15 +107,14 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   const dueSources = due.map(({ piece }) =>
     isSmall(transfer, piece) ? "origin-only" : sources.sourceOf(piece),
   );
-  const times = fallbackTimes(geometry, due, (at) => {
-    const one = due[at] as DuePiece;
-    if (fallsBackInRuns(input, one) && !arePeersFar && origin.covering(one.piece)) return "first";
-    return dueSources[at] === "downloading" || dueSources[at] === "peer-fetching" ? "last" : "next";
-  });
+  const times = fallbackTimes(
+    geometry,
+    due,
+    (at) => dueSources[at] === "downloading" || dueSources[at] === "peer-fetching",
+  );
   const open = due.filter(({ piece }, at) => dueSources[at] !== "downloading" && !origin.covering(piece));
   const unclaimed = new Set(open.map(({ window }) => window));
-  const early = catchUp(transfer, context, open);
-  let { wakeAt } = early;
+  let wakeAt = Number.POSITIVE_INFINITY;
   let aheadBytes = 0;
   const peerRate = sources.bytesPerSecond;
   for (const [at, one] of due.entries()) {
@@ -139,7 +135,6 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       // Pieces are not requested from peers that would be late, so waiting would gain nothing.
       if (!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)) requestAt = now;
     }
-    if (early.pieces.has(piece)) requestAt = now;
     const sparedUntil = originSparedUntil(one.window, chunkAt);
     requestAt = Math.max(requestAt, sparedUntil);
     const soon = requestAt - COALESCE_MS <= now;
@@ -152,7 +147,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
         (!late && (source === "on-peer" || source === "downloading"));
       // If two peers have just started the same origin request, one cancels while that costs nothing.
       const yields = source === "peer-fetching" && requestAt > now && sources.yields(piece);
-      if (running.isEarly || (!yields && (!certain || soon))) continue;
+      if (!yields && (!certain || soon)) continue;
       cancellable.add(piece);
       // Once cancelled, it has to fall back in time again.
       wakeAt = Math.min(wakeAt, requestAt);
@@ -164,13 +159,8 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       needs.set(piece, isSmall(transfer, piece) || heads.has(piece) ? "immediate" : "queued");
       if (source === "peer-assigned") takenOver.add(piece);
     } else {
-      // The rest of a piece from a far peer is in flight, and would arrive twice.
-      const isInFlight = arePeersFar && source === "downloading" && !!pieces.download(piece)?.parts.length;
-      const mayJoin =
-        (fallsBackInRuns(input, one) && !isInFlight) ||
-        ((late || one.window.isMeasured) && source !== "downloading");
-      const isNear = requestAt <= now + (one.window.coalesceMs ?? COALESCE_MS);
-      if (mayJoin && isNear && now >= sparedUntil && source !== "undiscovered") needs.set(piece, "coalesced");
+      const mayJoin = (late || one.window.isMeasured) && source !== "downloading";
+      if (mayJoin && soon && now >= sparedUntil && source !== "undiscovered") needs.set(piece, "coalesced");
       wakeAt = Math.min(wakeAt, requestAt);
       if (source === "peer-fetching") {
         // The peer that is fetching it may have stalled by then.
@@ -180,27 +170,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     }
     aheadBytes += length;
   }
-  const found = { needs, takenOver, early: early.pieces, withPeerSource, cancellable, wakeAt };
-  return savesRequests(input) && needs.size > 0 ? { ...found, needs: inLongRuns(input, found) } : found;
-}
-
-/** Replaces the needs of each live segment by its `fallbackPieces`. */
-function inLongRuns(input: OriginPlanInput, { needs, withPeerSource }: OriginNeeds): Map<number, Need> {
-  const { transfer, context, due } = input;
-  const segments = new Map<DueWindow, Candidate[]>();
-  const chosen = new Map(needs);
-  for (const one of due) {
-    const { piece, latestAt, window } = one;
-    if (!needs.has(piece) || !fallsBackInRuns(input, one)) continue;
-    const late = latestAt - originLeadMs(transfer, window) <= context.now ? "due" : "overdue";
-    const urgency = needs.get(piece) === "coalesced" ? "soon" : withPeerSource.has(piece) ? late : "turn";
-    const candidates = segments.get(window) ?? [];
-    candidates.push({ piece, urgency, isDownloading: !!transfer.pieces.download(piece)?.pending });
-    segments.set(window, candidates);
-    chosen.delete(piece);
-  }
-  for (const piece of [...segments.values()].flatMap(fallbackPieces)) chosen.set(piece, "immediate");
-  return chosen;
+  return { needs, takenOver, withPeerSource, cancellable, wakeAt };
 }
 
 /**

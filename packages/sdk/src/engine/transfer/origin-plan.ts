@@ -2,6 +2,8 @@ import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { OriginFetchId } from "../io.ts";
 import { isCheaperByRanges, isStream, mayBeStream } from "./compressed-origin.ts";
+import type { DuePiece } from "./deadlines.ts";
+import { isOfLiveSegment, planLiveSegments } from "./live-plan.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
 import { type OriginPlanInput, originNeeds } from "./origin-needs.ts";
 import {
@@ -26,14 +28,25 @@ interface OriginPlan {
  * Requests from the origin what no peer can send, and what would otherwise miss its deadline. Cancels a running request
  * once peers will send the rest.
  */
-export function planOrigin(input: OriginPlanInput): OriginPlan {
-  for (const fetch of input.transfer.origin.active) extendCommitment(input, fetch);
+export function planOrigin(all: OriginPlanInput): OriginPlan {
+  const { transfer } = all;
+  const isLive = (one: DuePiece) => isOfLiveSegment(transfer, one);
+  const input = { ...all, due: all.due.filter((one) => one.window.kind !== "prefetch" && !isLive(one)) };
+  for (const fetch of transfer.origin.active) extendCommitment(input, fetch);
   const needs = originNeeds(input);
-  const cancel = uselessFetches(input.transfer, needs.cancellable);
-  const ended = cancel.flatMap((fetch) => input.transfer.origin.end(fetch) ?? []);
+  const live = planLiveSegments({ ...all, due: all.due.filter(isLive) });
+  const cancel = uselessFetches(
+    transfer,
+    (piece) => needs.cancellable.has(piece) || live.cancellable.has(piece),
+  );
+  const ended = cancel.flatMap((fetch) => transfer.origin.end(fetch) ?? []);
   // A stream has covered all pieces, so its gaps were not considered yet.
-  const open = ended.some((fetch) => isStream(input.transfer, fetch)) ? originNeeds(input) : needs;
-  return { runs: originRuns(input, open), cancel, wakeAt: open.wakeAt };
+  const open = ended.some((fetch) => isStream(transfer, fetch)) ? originNeeds(input) : needs;
+  return {
+    runs: [...live.runs, ...originRuns(input, open)],
+    cancel,
+    wakeAt: Math.min(open.wakeAt, live.wakeAt),
+  };
 }
 
 /**
@@ -61,7 +74,7 @@ function extendCommitment(input: OriginPlanInput, fetch: OriginFetch): void {
 }
 
 /** The running requests whose remaining pieces, or a long stretch of the next ones, are not needed. */
-function uselessFetches(transfer: TransferState, cancellable: ReadonlySet<number>): OriginFetchId[] {
+function uselessFetches(transfer: TransferState, isCancellable: (piece: number) => boolean): OriginFetchId[] {
   const { geometry, pieces, wants, origin } = transfer;
   const useless = origin.active.filter((fetch) => {
     const { resource, first, count, next } = fetch;
@@ -74,7 +87,9 @@ function uselessFetches(transfer: TransferState, cancellable: ReadonlySet<number
     // A response that no range can resume continues until the rest has arrived, whatever peers promise.
     const isResumable = hasRanges && !mayBeStream(transfer, fetch);
     const useful = (piece: number): boolean =>
-      pieces.missing(piece) && wants.covers(piece) && !(isResumable && cancellable.has(piece));
+      pieces.missing(piece) &&
+      (wants.covers(piece) || resource === wants.ahead) &&
+      !(isResumable && isCancellable(piece));
     const end = first + count;
     let skippable = 0;
     let piece = next;

@@ -19,7 +19,7 @@ export function originReason(
     case "peer-assigned":
       return "takeover";
     case "peer-fetching":
-      return window.kind === "playing" && !transfer.expected.promisedBy(blockOf(transfer.geometry, piece))
+      return window.kind !== "file" && !transfer.expected.promisedBy(blockOf(transfer.geometry, piece))
         ? "not-on-peers"
         : "takeover";
     case "on-peer":

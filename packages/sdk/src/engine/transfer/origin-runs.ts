@@ -25,8 +25,6 @@ export interface OriginRun {
   readonly whole: boolean;
   /** Its first piece is assigned to another peer. */
   readonly takenOver: boolean;
-  /** See `OriginFetch`. */
-  readonly isEarly: boolean;
   /** Connected peers have all its pieces. */
   readonly isOnPeers: boolean;
   readonly reason: OriginReason;
@@ -186,7 +184,6 @@ function addRun(input: OriginPlanInput, draft: Draft, start: Start): OriginRun {
     limit,
     whole: limit - first === all.count,
     takenOver: draft.takenOver.has(piece),
-    isEarly: draft.early.has(piece),
     isOnPeers: areOnPeers(transfer, first, limit),
     reason: originReason(input, start),
   };
@@ -225,8 +222,7 @@ export function endWithoutPeers(
   for (let piece = from, gapBytes = 0; piece < limit && gapBytes < MIN_SKIP_BYTES; piece++) {
     const isOpen = pieces.missing(piece) && !origin.covering(piece);
     if (isOpen && !isKnownPeer(sources.sourceOf(piece))) [end, gapBytes] = [piece + 1, 0];
-    // The blocks of a live segment are all smaller than such a gap.
-    else if (!isRunning && (isOpen || (geometry.isBroadcast && transfer.wants.playing))) break;
+    else if (!isRunning && isOpen) break;
     else gapBytes += geometry.length(piece);
   }
   return end;
@@ -282,7 +278,7 @@ function awaitsFirstResponse({ transfer, context }: OriginPlanInput, resource: n
   return !transfer.origin.status(resource).hasSent && !(isFar && isLarge);
 }
 
-function areOnPeers({ availability }: TransferState, first: number, end: number): boolean {
+export function areOnPeers({ availability }: TransferState, first: number, end: number): boolean {
   for (let piece = first; piece < end; piece++) if (availability.of(piece) === 0) return false;
   return true;
 }

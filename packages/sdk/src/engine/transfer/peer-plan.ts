@@ -4,7 +4,7 @@ import type { Geometry } from "../../content/geometry.ts";
 import { inRun, type PieceRun } from "../../protocol/piece-run.ts";
 import { compressionRatio, tailOnPeers } from "./compressed-origin.ts";
 import type { DuePiece } from "./deadlines.ts";
-import { savesRequests } from "./live-fallback.ts";
+import { liveOrder } from "./live-order.ts";
 import { COALESCE_MS, isSmall, originLeadMs } from "./origin-needs.ts";
 import type { PlanContext, Supplier, TransferState } from "./piece-sources.ts";
 import { MAX_LEAD_MS } from "./segment-deadline.ts";
@@ -163,6 +163,7 @@ class UnrequestedPieces {
     const { picker, pieces, origin } = transfer;
     const { firsts, positions } = this.#index;
     const { now } = context;
+    const order = transfer.geometry.isBroadcast ? liveOrder(transfer, context, supplier) : undefined;
     let best: number | undefined;
     let bestRank = Number.POSITIVE_INFINITY;
     for (let i = 0; i < this.#groups.length; i++) {
@@ -180,7 +181,7 @@ class UnrequestedPieces {
         const followsSuggestions = suggested && !isUrgent && one.window.kind !== "prefetch";
         const isSuggested = followsSuggestions && suggested.has(one.piece);
         if (followsSuggestions && !isSuggested && !idle) continue;
-        const rank = this.#rank(one) + (isSuggested ? SUGGESTED_RANK : 0);
+        const rank = this.#rank(one, order) + (isSuggested ? SUGGESTED_RANK : 0);
         if (rank >= bestRank) continue;
         const peerMs = supplier.deliveryMs(plannedBytes + transfer.geometry.length(one.piece));
         if (this.#isLeftToStream(one, supplier, peerMs) ?? this.#isLeftToOrigin(one, at, peerMs)) continue;
@@ -202,17 +203,12 @@ class UnrequestedPieces {
     return peerMs + COVERED_MARGIN_MS > originMs;
   }
 
-  #rank(one: DuePiece): number {
+  #rank(one: DuePiece, order: ((one: DuePiece) => number) | undefined): number {
     const { transfer, context } = this.#input;
-    const { geometry, picker, availability } = transfer;
+    const { picker, availability } = transfer;
     const { piece } = one;
     if (this.#originNext(piece) !== undefined) return COVERED_RANK - piece;
-    const inSequence = savesRequests(this.#input) ? geometry.piecesOf(geometry.resourceOf(piece)) : undefined;
-    return picker.rank(one, {
-      availability: availability.of(piece),
-      inSequence,
-      now: context.now,
-    });
+    return picker.rank(one, { availability: order?.(one) ?? availability.of(piece), now: context.now });
   }
 
   /** The next piece of the origin request that includes this piece; undefined if there is none. */
@@ -246,7 +242,8 @@ class UnrequestedPieces {
     const { transfer, context } = this.#input;
     const { geometry, origin } = transfer;
     const resource = geometry.resourceOf(piece);
-    if (window.kind === "prefetch" || !context.hasOrigin) return false;
+    if (window.kind === "prefetch") return this.#originNext(piece) !== undefined;
+    if (!context.hasOrigin) return false;
     const { stale, retryAt } = origin.status(resource);
     if (stale || retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;

@@ -1,7 +1,6 @@
 import { second } from "../../base/time.ts";
 import { type Bitfield, emptyBitfield } from "../../content/bitfield.ts";
 import type { Geometry } from "../../content/geometry.ts";
-import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { DuePiece, DueWindow } from "./deadlines.ts";
 
 /** The piece selection policy for requests to peers. */
@@ -13,10 +12,8 @@ export interface Picker {
 }
 
 interface RankContext {
-  /** How many peers have the piece. */
+  /** How many peers have the piece, or its `liveOrder`. */
   readonly availability: number;
-  /** Its segment, if what is missing at the deadline should be adjacent, and so cost few origin requests. */
-  readonly inSequence?: PieceRun | undefined;
   readonly now: number;
 }
 
@@ -40,7 +37,7 @@ export class RarestFirst implements Picker {
     this.#runPieces = runPieces;
   }
 
-  rank(one: DuePiece, { availability, inSequence, now }: RankContext): number {
+  rank(one: DuePiece, { availability, now }: RankContext): number {
     const { kind, endsAt, stream } = one.window;
     if (stream?.hasTail) return URGENT_RANK + tailFirstAt(one, stream, now) - now;
     if (kind === "file" && this.urgent(one, now)) return URGENT_RANK + one.dueAt - now;
@@ -48,15 +45,7 @@ export class RarestFirst implements Picker {
     const mixed = Math.imul(Math.floor(one.piece / this.#runPieces) ^ this.#salt, 0x9e3779b1);
     const tie = ((mixed ^ (mixed >>> 15)) >>> 0) / 2 ** 32;
     if (kind === "file") return availability + tie;
-    // A player needs the whole segment.
-    const order = inSequence ? this.#sequence(one.piece, inSequence) : availability;
-    return (kind === "playing" ? URGENT_RANK : 0) + endsAt - now + order;
-  }
-
-  /** Each peer goes round the run from a start and in a direction of its own. */
-  #sequence(piece: number, { first, count }: PieceRun): number {
-    const direction = this.#salt % 2 === 0 ? 1 : -1;
-    return (1 + this.#salt / 2 ** 31 + (direction * (piece - first)) / count) % 1;
+    return (kind === "playing" ? URGENT_RANK : 0) + endsAt - now + availability;
   }
 
   urgent(one: DuePiece, now: number): boolean {

@@ -49,9 +49,9 @@ export interface PlanContext {
   readonly isDiscovering: boolean;
   /** When files stop waiting for them. */
   readonly discoveryTimeoutAt: number;
-  /** All peers are a long round trip away. */
-  readonly arePeersFar: boolean;
   readonly hasOrigin: boolean;
+  /** This peer may upload. */
+  readonly uploads: boolean;
   /** Undefined until it is measured. */
   readonly originSpeed: OriginSpeed | undefined;
   /** The other contents' usage of the limits that all contents share. */
@@ -135,7 +135,7 @@ export class PieceSources {
   /** Until when the piece's block is expected to spread through the swarm. */
   expectedUntil(piece: number): number {
     const { geometry, wants, expected } = this.#transfer;
-    if (!wants.playing || this.#responsive.length === 0) return 0;
+    if (!(wants.playing || geometry.isBroadcast) || this.#responsive.length === 0) return 0;
     return expected.until(blockOf(geometry, piece));
   }
 
@@ -149,7 +149,7 @@ export class PieceSources {
   rank(piece: number): number {
     const { geometry, wants } = this.#transfer;
     // Live viewers take turns by their uplinks instead.
-    return this.#responsive.length === 0 || (geometry.isBroadcast && wants.playing)
+    return this.#responsive.length === 0 || (geometry.isBroadcast && (wants.playing || wants.size === 0))
       ? 0
       : this.#assignment.rank(piece);
   }

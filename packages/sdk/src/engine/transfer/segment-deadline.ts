@@ -1,4 +1,3 @@
-import { type Random, shuffle } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
 import type { Deadline } from "../io.ts";
 import type { SegmentFacts } from "./segment-facts.ts";
@@ -14,14 +13,12 @@ export interface Audience {
   readonly size: "small" | "large" | "pending";
   /** The time since this viewer's first segment. */
   readonly watchedMs: number;
-  /** The time since peers last missed one of its deadlines. */
-  readonly sinceFallbackMs: number;
-  /** What it may upload, as far as a limit is known, and what it uploads now. */
-  readonly uplinkBytesPerSecond: number;
+  /** What it uploads now. */
   readonly uploadBytesPerSecond: number;
 }
 
-export function segmentDeadline(segment: SegmentFacts, audience: Audience): Deadline {
+/** `delay`: this viewer's `suppressionDelay` in a large audience. */
+export function segmentDeadline(segment: SegmentFacts, audience: Audience, delay = 0): Deadline {
   const { lengthBytes, bytes = lengthBytes, origin, live } = segment;
 
   // 1. The budget keeps a reserve of the buffer, the buffer floor and the player's timeout.
@@ -38,7 +35,6 @@ export function segmentDeadline(segment: SegmentFacts, audience: Audience): Dead
 
   // 3. A viewer who serves others falls back earlier.
   const firstByteMs = waitMs / (1 + partCopies(segment, audience) / 2);
-  const catchUp = { fromMs: CATCH_UP_FROM * waitMs, untilMs: CATCH_UP_UNTIL * waitMs };
 
   // 4. A full origin is spared for longer.
   const peersFirst = fullOriginWaits(segment);
@@ -51,9 +47,8 @@ export function segmentDeadline(segment: SegmentFacts, audience: Audience): Dead
     // A stream that is played while it loads is needed in order.
     reorderMs: bytes < lengthBytes ? 0 : MAX_WAIT_MS,
     stallMs: STALL_MS,
-    ...(live && { coalesceMs: LIVE_COALESCE_MS[audience.size === "small" ? "small" : "large"] }),
-    ...(waitMs > 0 && catchesUp(segment, audience) && { catchUp }),
     peersFirstMs: audience.size === "small" ? peersFirst.small : longestMs,
+    takeoverMs: delay * TAKEOVER_SEGMENTS * (segment.durationMs ?? 0),
     turnsMs: Math.min(
       MAX_TURNS_MS,
       Math.max(0, longestMs ?? firstByteMs * turnsShare(segment, audience)) / 2,
@@ -96,8 +91,6 @@ const SHORT_BUFFER_MARGIN = 2.5;
 const SHORT_BUFFER_MS = 4.5 * second;
 /** The engine sends the origin request earlier by the origin's response time, up to this. */
 export const MAX_LEAD_MS = 1 * second;
-/** A range takes along only what is about to fall back too. The other blocks of a live segment are left to other viewers. */
-const LIVE_COALESCE_MS = { small: 1 * second, large: second / 4 };
 const UNMEASURED_BYTES_PER_SECOND = 1_000_000;
 
 /** A live stream with short segments never has more than its target. */
@@ -125,93 +118,15 @@ function partCopies({ live, partMs, lengthBytes }: SegmentFacts, { uploadBytesPe
   return live && partMs ? (uploadBytesPerSecond * partMs) / second / lengthBytes : 0;
 }
 
-/** Peers count as late for this long after a fallback. */
-const LATE_PEERS_MS = 20 * second;
-/** An uplink that carries this many copies of the stream passes a piece on to several neighbours in time. */
-const RELAY_COPIES = 2.3;
-/** Shares of the segment's wait. */
-const CATCH_UP_FROM = 0.1;
-const CATCH_UP_UNTIL = 0.8;
-
-/**
- * Where a live segment spreads too slowly, neighbours all fall back at their deadlines, too late to help each other. A viewer with a fast
- * uplink therefore fetches early what it is about to miss: the same origin bytes then serve its neighbours too.
- */
-function catchesUp(
-  { live, isVideo, partMs, lengthBytes, durationMs }: SegmentFacts,
-  audience: Audience,
-): boolean {
-  if (!live || !isVideo || partMs !== undefined || !durationMs || audience.size !== "large") return false;
-  const copies = (audience.uplinkBytesPerSecond * durationMs) / second / lengthBytes;
-  return audience.sinceFallbackMs < LATE_PEERS_MS && copies > RELAY_COPIES;
-}
-
-// The blocks of a live segment
-
-/**
- * `uploads`: how often a viewer sends a block before others relay it. One request has as many blocks as it passes on in `request` of the
- * time until its fallback. A large audience has more neighbours to serve, and more viewers to take the other blocks. Time is `tight`
- * over long round trips, where a connection carries less than the uplink, and while the origin may be full.
- */
-const SPLIT = {
-  small: { uploads: 1, request: 0.5 },
-  tight: { uploads: 1, request: 0.25 },
-  large: { uploads: 4, request: 0 },
-};
-/** Turns come earlier by this share of that time, so that a fast uplink does not wait for its first. */
-const HEAD_START = 0.15;
-/** In a large audience, one viewer in this many does not wait for an `expecting` frame. */
-const VIEWERS_PER_FETCHER = 16;
+// Turns
 
 const MAX_TURNS_MS = 1 * second;
+/** Takeovers are spread over so many segment durations: the first ones need time to deliver. */
+const TAKEOVER_SEGMENTS = 1.5;
 
 /** Players reload a playlist at different times, so few request a segment at the same moment. All request an LL-HLS part together. */
 function turnsShare({ partMs }: SegmentFacts, { size }: Audience): number {
   return size === "large" && partMs === undefined ? 1 / 5 : 1;
-}
-
-interface TurnFacts {
-  readonly blocks: number;
-  /** How long this viewer needs to upload the segment once; 0 if no peer would share the work. */
-  readonly uploadMs: number;
-  readonly isLarge: boolean;
-  /** All peers are a long round trip away. */
-  readonly isFar: boolean;
-  /** The origin gets no `Range` or ignores it, so all blocks share one turn. */
-  readonly isWholeOnly: boolean;
-  /** The random delay of a viewer in a small audience who has started the same download as a peer. */
-  readonly backoffMs: number;
-}
-
-/**
- * When a viewer fetches each block from the origin, unless another has promised it by then. Adjacent blocks share a turn, and a fast
- * uplink has one for the whole segment. The turns are in random order, and each comes once the uplink could have passed on the blocks
- * before its middle. So viewers split a segment by their uplinks, and one who does not upload waits until its deadline.
- *
- * In a large audience, many request a segment before an `expecting` frame has reached them. They first wait for a random time that is
- * short for only a few, as in multicast feedback suppression (Nonnenmacher and Biersack 1999).
- */
-export function blockTurnsMs(
-  { firstByteMs, turnsMs = 0, peersFirstMs }: Deadline,
-  { blocks, uploadMs, isLarge, isFar, isWholeOnly, backoffMs }: TurnFacts,
-  random: Random,
-): number[] {
-  const drawWaitMs = () =>
-    isLarge
-      ? turnsMs * Math.max(0, 1 + Math.log(random.next()) / Math.log(VIEWERS_PER_FETCHER))
-      : Math.min(turnsMs, backoffMs);
-  const { uploads, request } = SPLIT[isLarge ? "large" : isFar || peersFirstMs ? "tight" : "small"];
-  const untilFallbackMs = Math.max(0, firstByteMs);
-  const requestMs = request * untilFallbackMs;
-  const split = uploadMs < blocks * requestMs ? Math.max(1, Math.ceil(uploadMs / requestMs)) : blocks;
-  const count = isWholeOnly ? 1 : split;
-  const middleOf = (turn: number) => ((turn + 1 / 2) * blocks) / count - 1 / 2;
-  const passedOnMs = (at: number) => ((1 + uploads * at) * uploadMs) / blocks;
-  const turns = Array.from({ length: count }, drawWaitMs)
-    .sort((a, b) => a - b)
-    .map((waitMs, turn) => waitMs + Math.max(0, passedOnMs(middleOf(turn)) - HEAD_START * untilFallbackMs));
-  const order = shuffle(turns, random);
-  return Array.from({ length: blocks }, (_, at) => order[Math.floor((at * order.length) / blocks)] as number);
 }
 
 // A full origin
@@ -251,10 +166,13 @@ function fullOriginWaits(segment: SegmentFacts): Partial<Record<"small" | "large
 
   // The origin is slow for a live segment. Or this viewer's own link is, unless the audience is large and peers are clearly faster.
   const mayBeFull = live && isOriginSlow;
-  if (!isJoining && !mayBeFull) return {};
+  const arePeersFaster = originMs > ORIGIN_MARGIN * peersMs;
+  // The server has found it full, which this viewer may not have measured yet.
+  const isCrowded = live && partMs === undefined && segment.isOriginFull && (isJoining || arePeersFaster);
+  if (!isJoining && !mayBeFull && !isCrowded) return {};
   const inTimeMs = Math.min(budgetMs, segmentLateMs(segment) - ORIGIN_MARGIN * originMs);
   return {
-    ...(inTimeMs > 0 && (isJoining || keepsUp(peersMs)) && { small: inTimeMs }),
-    large: mayBeFull && originMs > ORIGIN_MARGIN * peersMs ? sparingMs : Math.max(0, inTimeMs),
+    ...(inTimeMs > 0 && (isJoining || (mayBeFull && keepsUp(peersMs))) && { small: inTimeMs }),
+    large: mayBeFull && arePeersFaster ? sparingMs : isCrowded ? budgetMs : Math.max(0, inTimeMs),
   };
 }

@@ -120,7 +120,7 @@ export class ContentTransfer implements TransferState {
     const due = all.filter(({ window }) => window.kind !== "prefetch");
     const isShared = context.suppliers.length > 0 && !origin.active.some((one) => isLongFetch(this, one));
     wants.reviewLateness(due, { now, originSpeed: context.originSpeed, isShared });
-    const originPlan = planOrigin({ transfer: this, context, sources, due, idleSince: this.#idleSince });
+    const originPlan = planOrigin({ transfer: this, context, sources, due: all, idleSince: this.#idleSince });
     const requests = peerPlan(all, originPlan.runs);
     this.#updateIdle(requests.length + originPlan.runs.length > 0, now);
     const backupAt =

@@ -28,6 +28,8 @@ export class Wants {
   readonly #lateness = new Lateness();
   /** Increases whenever the result of `interest` may have changed. */
   version = 0;
+  /** The prefetched live segment that the origin may send before the player requests it. */
+  ahead: number | undefined;
   #due: readonly DuePiece[] = [];
   #dueIsStale = false;
   /** Calls of `roughlyDue` since `#due` was refreshed. */
@@ -339,7 +341,8 @@ export class Wants {
   }
 
   #readAheadEnd(active: ActiveWant): number {
-    return windowEnd(active, this.#options, this.#alone);
+    // A live segment fills from both ends.
+    return windowEnd(active, this.#options, this.#alone || this.#geometry.isBroadcast);
   }
 }
 
@@ -360,12 +363,12 @@ const FULL_WINDOW_DEADLINE_MS = 60 * second;
 const COMPRESSED_WINDOW_BYTES = 64 * MIB;
 
 /** The end of a want's read-ahead window, as a byte offset in the resource. */
-function windowEnd({ want, consumed, ratio }: ActiveWant, options: WindowOptions, alone: boolean): number {
+function windowEnd({ want, consumed, ratio }: ActiveWant, options: WindowOptions, isOpen: boolean): number {
   if (ratio !== undefined) return Math.min(want.end, consumed + COMPRESSED_WINDOW_BYTES);
   const { firstWindowBytes, windowBytes } = options;
   const extraBytes = (Math.max(0, want.deadline.firstByteMs) / FULL_WINDOW_DEADLINE_MS) * windowBytes;
   const open = firstWindowBytes + extraBytes + consumed - want.start;
-  return Math.min(want.end, consumed + (alone ? windowBytes : Math.min(windowBytes, open)));
+  return Math.min(want.end, consumed + (isOpen ? windowBytes : Math.min(windowBytes, open)));
 }
 
 /** The window moves with each piece that the page reads, but is reported to peers in steps of this size. */

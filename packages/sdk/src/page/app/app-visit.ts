@@ -75,10 +75,6 @@ export class AppVisit extends Visit {
     return this.scripts.hasEngine ? manifestTimeoutMs(this.options) : super.startTimeoutMs;
   }
 
-  protected get scriptUrl(): string | undefined {
-    return this.scripts.workerUrl;
-  }
-
   protected async open(): Promise<AwakePage> {
     const { scripts } = this;
     scripts.preload("core");

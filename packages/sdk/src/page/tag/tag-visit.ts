@@ -50,13 +50,11 @@ export class TagVisit extends Visit {
   /** Set once the page is awake. */
   declare tabPage: TabPage | undefined;
   declare readonly ipfs: Promise<typeof fetch> | undefined;
-  declare protected readonly scriptUrl: string | undefined;
 
   constructor(scripts: ScriptLoader, options: GivenOptions, siteOptions?: SiteOptions) {
     super(scripts, options, siteOptions);
     requests ??= new RequestLog();
     this.requests = requests;
-    this.scriptUrl = scripts.tag?.src;
     this.ipfs =
       this.options.gateways && scripts.load("site").then((site) => (site as SiteScript).serveIpfs(this));
     this.ipfs?.catch(() => undefined);

@@ -18,7 +18,7 @@ import type { PlayerState } from "../../client/quality/measured-media.ts";
 import { setupWaitMs } from "../../client/setup-wait.ts";
 import { warnInConsole } from "../../platform/console.ts";
 import { deferred, resultWithin, sleep, within } from "../../platform/timers.ts";
-import { pageUrl, parseUrl } from "../../platform/urls.ts";
+import { pageUrl } from "../../platform/urls.ts";
 import { webRtcSupported } from "../../platform/webrtc/support.ts";
 import { AdviceTrigger } from "../advice/trigger.ts";
 import type { AwakePage, PageParts } from "../awake-page.ts";
@@ -48,7 +48,7 @@ export abstract class Visit extends VisitState implements PageVisit {
   #measured: ReturnType<typeof deferred> | undefined;
   /** The page has wanted its engine, and then found no bandwidth for it. */
   readonly #rested = deferred();
-  /** How long that would take the segments' origin. */
+  /** How long its scripts would take at the segments' rate. Another host may share their bottleneck. */
   #engineLoadMs = 0;
   /** Rejects where the browser or the options let the page share nothing. */
   #checked: Promise<unknown> | undefined;
@@ -62,8 +62,6 @@ export abstract class Visit extends VisitState implements PageVisit {
 
   /** Loads and starts the engine. */
   protected abstract open(): Promise<AwakePage>;
-  /** Where the first script came from. */
-  protected abstract readonly scriptUrl: string | undefined;
   /** Undefined for an instance that shares no engine with other tabs. */
   protected abstract readonly waitingSite: WaitingSite | undefined;
 
@@ -142,7 +140,8 @@ export abstract class Visit extends VisitState implements PageVisit {
       this.hasPlayer = true;
       if (isVideoSegment(playback)) this.#measured ??= deferred();
       // An engine that is only starting has no peers, so nothing that playback waits for waits for it.
-      if (this.#isLazy && playback.dueInMs <= engineBufferMs(this.#engineLoadMs, playback)) return false;
+      if (this.#isLazy && playback.dueInMs <= engineBufferMs(this.#engineLoadMs, playback, this.#members))
+        return false;
       this.#ahead.resolve();
       if (!(await this.#wantsEngine(waitMs / 2))) return false;
       if (!this.wokenAt && !(await resultWithin(timeoutAt - performance.now(), this.#firstFrame())))
@@ -176,9 +175,7 @@ export abstract class Visit extends VisitState implements PageVisit {
       if (playback && timing && !this.wokenAt)
         this.waiting?.presence.measured({ ...playback, lengthBytes: bytes.byteLength }, timing.bodyMs);
       if (playback && isVideoSegment(playback)) this.#measured?.resolve();
-      // Scripts from another host take nothing from a full origin, and only the engine can relieve that.
-      if (this.scriptUrl?.startsWith(`${parseUrl(url, "")?.origin}/`))
-        this.#engineLoadMs = engineLoadMs(bytes.byteLength, timing?.bodyMs ?? 0);
+      this.#engineLoadMs = engineLoadMs(bytes.byteLength, timing?.bodyMs ?? 0);
     }
     super.hold(url, bytes, details);
   }
@@ -237,6 +234,10 @@ export abstract class Visit extends VisitState implements PageVisit {
     return Boolean(
       options.authHeaders || options.superPeers?.length || options.gateways?.length || fixedWaitMs(options),
     );
+  }
+
+  get #members(): number {
+    return Math.max(...(this.waiting?.presence.swarms.values() ?? []));
   }
 
   get #isLazy(): boolean {

@@ -30,6 +30,7 @@ export type PlayedStream = Pick<
   | "windowMs"
   | "latencyMs"
   | "isPreload"
+  | "isPaused"
   | "topBitrate"
 >;
 
@@ -119,6 +120,7 @@ export function bufferTarget(
     targetMs: playingMs(media, Math.min(goal, limit)),
     ...(live && { windowMs: Math.max(MIN_WINDOW, live.window) * second, latencyMs: latency * second }),
     ...(media.paused && !media.autoplay && !media.played?.length && { isPreload: true }),
+    ...(media.paused && { isPaused: true }),
     ...(topBitrate && { topBitrate: (topBitrate * second) / playingMs(media, 1) }),
   };
 }
