@@ -5,7 +5,7 @@ import type { Playback } from "../playback.ts";
 const VOD_SHARE = 2 / 3;
 const MAX_VOD_FLOOR_MS = 20 * second;
 /** The same for the mean of a live buffer. The rest is all the time that a segment has to reach an audience. */
-const LIVE_SHARE = 0.5;
+const LIVE_SHARE = 0.55;
 /**
  * After the start or a seek, the buffer may reach its floor this much later than from a fast origin alone. A slow origin
  * needs long to make up for a wrong estimate, so the delay shrinks with its spare bandwidth.

@@ -165,6 +165,8 @@ class LiveSegment {
     const { geometry, origin, pieces } = transfer;
     const { hasSent, firstChunkAt } = origin.status(this.#resource);
     const isFirstRequest = origin.count === 0 && !hasSent;
+    // In a large audience a segment comes in a wave, so its first pieces say nothing about the rate.
+    if (context.mayBeLargeAudience) return [];
     if (!context.uploads || firstChunkAt === undefined || !isFirstRequest || this.#window.peersFirstMs)
       return [];
     if (!this.#hasCome(Math.max(fallbackAt - SHORTFALL_LEAD_MS, firstChunkAt + MIN_MEASURED_MS))) return [];
