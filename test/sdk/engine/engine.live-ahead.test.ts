@@ -77,6 +77,14 @@ test("what a peer has promised is left to it until the player needs it", () => {
   assert.equal(fetchesAfter(0).length, 1);
 });
 
+test("it waits while the player waits for an earlier segment", () => {
+  const { stage, live, fetchesAfter } = published();
+  const resource = stage.publish(live, 1);
+  stage.receives(A, { type: "have", handle: 1, request: 0, pieces: [11] });
+  stage.want({ content: live.content, resource, end: CHUNK, playing: true });
+  assert.deepEqual(fetchesAfter(2 * second), []);
+});
+
 test("the request is cancelled when the player stops loading", () => {
   const { stage, live, fetchesAfter } = published();
   const [{ fetch = 0 } = {}] = fetchesAfter(second);

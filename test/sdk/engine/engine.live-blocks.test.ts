@@ -84,8 +84,8 @@ test("a slower uplink has a later turn", () => {
   assert.ok(Math.abs(slow - fast - 560) <= 10, `${fast} and ${slow} ms`);
 });
 
-test("an uplink that is slower than the stream takes a part at a time", () => {
-  const { stage, play } = viewer({ options: { uploadBytesPerSecond: 600_000 } });
+test("a slow uplink takes a part at a time", () => {
+  const { stage, play } = viewer({ options: { uploadBytesPerSecond: 400_000 } });
   play();
   assert.deepEqual(counts(stage), [20, 20]);
 });

@@ -55,6 +55,39 @@ test("a peer's neighbours begin at different ends, by their ids", () => {
   assert.deepEqual([first(900), first(100), first(100, 200)], [19, 0, 19]);
 });
 
+test("those of one end take different pieces", () => {
+  const firstTwo = (...others: number[]) => {
+    const { receive } = viewer({ others });
+    return [receive(), receive()];
+  };
+  assert.deepEqual(
+    [firstTwo(700, 800, 900), firstTwo(100, 200, 900)],
+    [
+      [18, 16],
+      [19, 17],
+    ],
+  );
+});
+
+test("on a slow link a segment falls back step by step, and nothing is prefetched beside it", () => {
+  const { stage, live } = viewer({ deadline: { stepBytes: 9 * CHUNK } });
+  const [{ fetch = 0 } = {}, ...more] = of(stage.wait(4 * second), "fetch-origin");
+  assert.deepEqual([ranges(stage.effects), more], [[[0, 9]], []]);
+  stage.originBrings(fetch, ALL.slice(0, 9), live);
+  stage.input({ type: "origin-done", fetch });
+  assert.deepEqual(ranges(stage.effects).slice(1), [[9, 20]]);
+
+  const prefetches = (deadline: Partial<Deadline>) => {
+    const { stage, live } = viewer({ deadline });
+    const runs = [live.geometry.piecesOf(stage.publish(live, 1))];
+    stage.meet(peerNo(900), { content: live, have: [20] });
+    stage.input({ type: "prefetch", content: live.content, runs });
+    stage.wait(100);
+    return sent(stage.effects, "request", peerNo(900)).length;
+  };
+  assert.deepEqual([prefetches({}), prefetches({ stepBytes: CHUNK })], [1, 0]);
+});
+
 test("a rarer piece comes before one that is nearer to an end", () => {
   const { stage, live, receive } = viewer();
   stage.meet(peerNo(900), { content: live, have: ALL.filter((piece) => piece !== 9), serves: false });

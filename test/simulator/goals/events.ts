@@ -39,7 +39,10 @@ export const EVENT_GOALS: readonly GoalWorld[] = [
     run() {
       const settings = { kbit: HD_KBIT, originMbit: 4000 };
       const [shared, plain] = [runEvent(200, settings), runEvent(200, settings, false)];
-      return [...showMetrics(shared, { offload: "≥ 0.92", stalls: "= 0" }), keepsBitRate(shared, plain)];
+      return [
+        ...showMetrics(shared, { offload: "≥ 0.95", requestRatio: "≤ 0.42", stalls: "= 0" }),
+        keepsBitRate(shared, plain),
+      ];
     },
   },
   {
@@ -59,7 +62,7 @@ export const EVENT_GOALS: readonly GoalWorld[] = [
     cpuSeconds: 5,
     run() {
       const result = runWorld({ world: "evening", programme: "live", seed: 4, viewers: 5, hasPeers: true });
-      return showMetrics(result, { offload: "≥ 0.62", requestRatio: "≤ 1.3" });
+      return showMetrics(result, { offload: "≥ 0.62", requestRatio: "≤ 0.65" });
     },
   },
 ];

@@ -122,6 +122,20 @@ const LIVE = {
   origin: FAST,
 };
 
+test("a live segment falls back in steps if the origin needs over a third of its duration, unless that is full", () => {
+  const stepBytes = (bytesPerSecond: number, facts: Partial<SegmentFacts> = {}) =>
+    deadlineOf(undefined, {
+      ...LIVE,
+      dueInMs: 9000,
+      durationMs: 4000,
+      origin: { bytesPerSecond, firstByteMs: 0 },
+      ...facts,
+    }).stepBytes;
+  assert.deepEqual([stepBytes(930_000), stepBytes(940_000)], [200_000, undefined]);
+  for (const facts of [{ live: false }, { isOriginFull: true }])
+    assert.equal(stepBytes(930_000, facts), undefined);
+});
+
 test("a large audience's takeovers are spread over one and a half segments", () => {
   const takeoverMs = (delay: number) =>
     segmentDeadline(segmentFacts({ ...LIVE, durationMs: 4000 }), { ...SMALL_AUDIENCE, size: "large" }, delay)

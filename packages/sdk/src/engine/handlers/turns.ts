@@ -71,7 +71,8 @@ function drawTurns(state: EngineState, open: OpenContent, want: Want, timing: Ti
     {
       ...timing,
       blocks: blocks.length,
-      maxParts: want.isWholeOnly || origin.ignoresRanges ? 1 : 1 + others,
+      uploaders: 1 + others,
+      isWholeOnly: want.isWholeOnly || origin.ignoresRanges,
       durationMs: durationOf(want),
       uploadMs: others > 0 ? uploadMs(state, want, isLarge) : 0,
       rivals: isLarge ? timing.rivals : undefined,

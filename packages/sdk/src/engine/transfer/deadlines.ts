@@ -92,6 +92,7 @@ export interface DueWindow {
   /** See `Deadline`. */
   readonly peersFirstMs?: number | undefined;
   readonly takeoverMs?: number | undefined;
+  readonly stepBytes?: number | undefined;
   /** A player's segment of which no range may be requested; see `Want.isWholeOnly`. */
   readonly isWholeOnly?: boolean | undefined;
   /** `prefetch`: not requested by the page yet. Only `Wants.ahead` may come from the origin. */
@@ -150,6 +151,8 @@ export function duePieces(
       stallMs,
       hasFixedStart,
       peersFirstMs,
+      takeoverMs,
+      stepBytes,
     } = want.deadline;
     const end = readAheadEnd(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
@@ -171,7 +174,8 @@ export function duePieces(
       since,
       kind,
       peersFirstMs,
-      takeoverMs: want.deadline.takeoverMs,
+      takeoverMs,
+      stepBytes,
       isWholeOnly: want.playing && want.isWholeOnly,
       ...(stream && { stream }),
     };

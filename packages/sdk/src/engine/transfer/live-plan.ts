@@ -25,6 +25,8 @@ type Range = [first: number, end: number];
 
 /** A request repeats this much of what the viewer has, rather than be split in two. */
 const MAX_GAP_BYTES = 192 * KIB;
+/** A step that would leave no more than this takes all. */
+const MIN_REST_PIECES = 3;
 /** Promises and peers' rates change without an input. */
 const CHECK_MS = second / 5;
 /** A request takes along the pieces whose turn comes within this time. */
@@ -79,6 +81,8 @@ class LiveSegment {
     const { origin, options, wants } = transfer;
     const { stale, retryAt, chunkAt } = origin.status(this.#resource);
     if (stale) return;
+    // A segment that the player waits for needs the link first.
+    if (this.#window.kind === "prefetch" && wants.size > 0) return void this.#hasCome(context.now + CHECK_MS);
     if (retryAt > context.now) return void this.#hasCome(retryAt);
 
     const rest = this.#ranges(this.#open, MAX_GAP_BYTES);
@@ -89,7 +93,7 @@ class LiveSegment {
     if (origin.count + context.otherContents.originFetches >= options.maxOriginFetches && !wants.alone)
       return;
     const ranges = this.#hasCome(fallbackAt)
-      ? rest
+      ? (this.#step() ?? rest)
       : (this.#unclaimed(sparedUntil) ?? this.#shortfall(fallbackAt));
     for (const range of ranges) this.#request(range);
   }
@@ -113,6 +117,13 @@ class LiveSegment {
     return (
       Math.min(headAt, endsAt - (bytes * second) / bytesPerSecond) - originLeadMs(transfer, this.#window)
     );
+  }
+
+  /** The next range of a fallback on a slow link; undefined if all the rest is due. */
+  #step(): Range[] | undefined {
+    const count = Math.ceil((this.#window.stepBytes ?? Number.POSITIVE_INFINITY) / this.#pieceBytes);
+    if (this.#open.length <= count + MIN_REST_PIECES) return undefined;
+    return this.#isRequested ? [] : this.#ranges(this.#open.slice(0, count), MAX_GAP_BYTES);
   }
 
   /** Of two viewers who have started the same request, one cancels. A response that has begun goes on. */

@@ -48,6 +48,7 @@ export function segmentDeadline(segment: SegmentFacts, audience: Audience, delay
     reorderMs: bytes < lengthBytes ? 0 : MAX_WAIT_MS,
     stallMs: STALL_MS,
     peersFirstMs: audience.size === "small" ? peersFirst.small : longestMs,
+    ...(isOnSlowLink(segment, minBytesPerSecond) && { stepBytes: lengthBytes / FALLBACK_STEPS }),
     takeoverMs: delay * TAKEOVER_SEGMENTS * (segment.durationMs ?? 0),
     turnsMs: Math.min(
       MAX_TURNS_MS,
@@ -97,6 +98,21 @@ const UNMEASURED_BYTES_PER_SECOND = 1_000_000;
 function isShort({ dueInMs, live, partMs, targetMs, durationMs = 0 }: SegmentFacts): boolean {
   const isAtTarget = live && !partMs && targetMs && dueInMs > targetMs - durationMs / 2;
   return dueInMs < SHORT_BUFFER_MS && !isAtTarget;
+}
+
+/**
+ * A live segment that takes the origin this share of its duration falls back early. Peers can still send much of it then, so it does not
+ * fall back all at once.
+ */
+const SLOW_LINK_SHARE = 1 / 3;
+const FALLBACK_STEPS = 5;
+
+function isOnSlowLink(
+  { live, lengthBytes, durationMs, isOriginFull }: SegmentFacts,
+  bytesPerSecond: number,
+): boolean {
+  if (!live || !durationMs || isOriginFull) return false;
+  return (lengthBytes * second) / bytesPerSecond > SLOW_LINK_SHARE * durationMs;
 }
 
 // A large live audience

@@ -105,7 +105,8 @@ export class ContentTransfer implements TransferState {
     const { now } = context;
     if (this.rests()) return NOTHING;
     const idle = this.#isIdle(now);
-    const peerPlan = (due: readonly DuePiece[], starting: readonly OriginRun[] = []) => {
+    const peerPlan = (all: readonly DuePiece[], starting: readonly OriginRun[] = []) => {
+      const due = all[0]?.window.stepBytes ? all.filter(({ window }) => window.kind !== "prefetch") : all;
       const requests = planPeers({ transfer: this, context, due, starting, idle });
       // The responses may arrive before the next plan sees these requests.
       if (requests.length > 0) this.#busyAt = now;

@@ -12,8 +12,10 @@ export function suppressionDelay(viewers: number, random: Random): number {
 
 export interface TurnFacts {
   readonly blocks: number;
-  /** Into how many parts the segment may be split: no more than there are viewers to fetch them, and one without ranges. */
-  readonly maxParts: number;
+  /** This viewer and the neighbours who may fetch the segment too. */
+  readonly uploaders: number;
+  /** The origin gets no `Range` or ignores it. */
+  readonly isWholeOnly: boolean;
   readonly durationMs: number;
   /** How long this viewer needs to upload the segment once; 0 if no peer would share the work. */
   readonly uploadMs: number;
@@ -28,10 +30,11 @@ export interface TurnFacts {
 }
 
 /**
- * A viewer fetches as much in one request as it can upload in this share of the segment's duration. In a small audience that is
- * usually all of it. A large one needs the rest of the time for its hops.
+ * A viewer fetches as much in one request as it can upload this often within the segment's duration. In a small audience that is once for
+ * every three who upload, and so usually all of it. A large one needs most of the time for its hops.
  */
-const PART_SHARE = { small: 1, large: 1 / 16 };
+const UPLOADERS_PER_COPY = 3;
+const LARGE_COPIES = 16;
 /** A viewer's next turn comes after this share of `uploadMs`. */
 const BETWEEN_TURNS = 0.4;
 /** Turns come earlier by this share of the spare time, so that a fast uplink does not wait for its first. */
@@ -44,9 +47,10 @@ const HEAD_START = 0.15;
  * In a large audience, many would start before an `expecting` frame has reached them, so each first waits for a random time.
  */
 export function blockTurnsMs(facts: TurnFacts, random: Random): number[] {
-  const { blocks, maxParts, durationMs, uploadMs, spareMs, spreadMs, rivals, backoffMs } = facts;
-  const partMs = durationMs * PART_SHARE[rivals ? "large" : "small"];
-  const parts = Math.min(blocks, maxParts, Math.ceil(uploadMs / partMs) || 1);
+  const { blocks, uploaders, isWholeOnly, durationMs, uploadMs, spareMs, spreadMs, rivals, backoffMs } =
+    facts;
+  const partMs = durationMs / (rivals ? LARGE_COPIES : uploaders / UPLOADERS_PER_COPY);
+  const parts = isWholeOnly ? 1 : Math.min(blocks, uploaders, Math.ceil(uploadMs / partMs) || 1);
   const drawWaitMs = () =>
     rivals ? spreadMs * suppressionDelay(rivals, random) : Math.min(spreadMs, backoffMs);
   const uplinkWaitMs = (turn: number) =>
