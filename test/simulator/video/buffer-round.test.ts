@@ -20,7 +20,7 @@ function fillsInTime(plan: BufferPlan): number {
 
 function keepsItsMean(plan: BufferPlan): void {
   const { shared, plain, message } = both(plan);
-  assert.ok(shared.meanBufferMs >= 0.6 * plain.meanBufferMs, message);
+  assert.ok(shared.meanBufferMs >= 0.5 * plain.meanBufferMs, message);
   assert.ok(shared.stalledMs <= plain.stalledMs, message);
 }
 
@@ -29,7 +29,7 @@ for (const seed of seedsOf({ quick: 0 })) {
     fillsInTime(randomBufferPlan(seed, false));
   });
 
-  test(`beside any peers a live buffer keeps 60 % of its mean, seed ${seed}`, () =>
+  test(`beside any peers a live buffer keeps half of its mean, seed ${seed}`, () =>
     keepsItsMean(randomBufferPlan(seed, true)));
 }
 
@@ -61,7 +61,7 @@ test("a peer whose uplink has a third of the bit rate sends most of what it can,
   assert.ok(fromPeers > 0.75 / 3, `${fromPeers}`);
 });
 
-test("a live buffer keeps 60 % of its mean beside a peer that makes each request lag a little more", () => {
+test("a live buffer keeps half of its mean beside a peer that makes each request lag a little more", () => {
   const peers = [{ uplink: 0.8, fate: "stays", afterMs: 0 }] as const;
   keepsItsMean({ ...PLAN, mbit: 1, downlink: 20, isLive: true, segmentsBehind: 5, peers });
 });

@@ -4,7 +4,10 @@ import type { Playback } from "../playback.ts";
 /** Waiting for peers never takes a VOD buffer below this share of the player's target, or below this much. */
 const VOD_SHARE = 2 / 3;
 const MAX_VOD_FLOOR_MS = 20 * second;
-/** The same for the mean of a live buffer. The rest is all the time that a segment has to reach an audience. */
+/**
+ * The same for the mean of a live buffer: half, and a margin for the time that players take to append a segment. The rest is all the time
+ * that a segment has to reach an audience.
+ */
 const LIVE_SHARE = 0.55;
 /**
  * After the start or a seek, the buffer may reach its floor this much later than from a fast origin alone. A slow origin
