@@ -156,3 +156,28 @@ test("a request that a peer has started too is cancelled by one of them, unless 
   assert.ok(cancellations(false) > 0 && cancellations(false) < ALL.length);
   assert.equal(cancellations(true), 0);
 });
+
+test("on a full origin, the deadline does not repeat a promised download, nor a piece of it that a neighbour has just got", () => {
+  const fallsBackAtMs = (promisesFirstMs: number | undefined, arrivesAtMs?: number) => {
+    const live = liveContent(1);
+    const stage = new Stage({ snubAfterMs: 60 * second });
+    const resource = live.publish(1);
+    stage.add(live);
+    stage.meet(A, { content: live });
+    stage.input({ type: "playing", content: live.content, playing: { track: 1 } });
+    stage.receives(A, { type: "expecting", handle: 1, request: 0, piece: 0 });
+    const deadline = { ...DEADLINE, firstByteMs: second, takeoverMs: 2 * second, promisesFirstMs };
+    stage.want({ content: live.content, resource, end: CHUNK, playing: true }, deadline);
+    let ms = 0;
+    for (; ranges(stage.effects).length === 0 && ms < 10 * second; ms += 100) {
+      if (ms === arrivesAtMs) stage.receives(A, { type: "have", handle: 1, request: 0, pieces: [0] });
+      stage.wait(100);
+    }
+    return ms;
+  };
+  assert.deepEqual(
+    [undefined, 4000, 9000].map((ms) => fallsBackAtMs(ms)),
+    [900, 4000, 5000],
+  );
+  assert.equal(fallsBackAtMs(9000, 2000), 3000);
+});

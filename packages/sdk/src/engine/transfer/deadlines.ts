@@ -92,6 +92,7 @@ export interface DueWindow {
   /** See `Deadline`. */
   readonly peersFirstMs?: number | undefined;
   readonly takeoverMs?: number | undefined;
+  readonly promisesFirstMs?: number | undefined;
   readonly stepBytes?: number | undefined;
   /** A player's segment of which no range may be requested; see `Want.isWholeOnly`. */
   readonly isWholeOnly?: boolean | undefined;
@@ -152,6 +153,7 @@ export function duePieces(
       hasFixedStart,
       peersFirstMs,
       takeoverMs,
+      promisesFirstMs,
       stepBytes,
     } = want.deadline;
     const end = readAheadEnd(active);
@@ -175,6 +177,7 @@ export function duePieces(
       kind,
       peersFirstMs,
       takeoverMs,
+      promisesFirstMs,
       stepBytes,
       isWholeOnly: want.playing && want.isWholeOnly,
       ...(stream && { stream }),

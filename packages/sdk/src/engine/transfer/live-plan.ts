@@ -31,6 +31,8 @@ const MIN_REST_PIECES = 3;
 const CHECK_MS = second / 5;
 /** A request takes along the pieces whose turn comes within this time. */
 const COALESCE_MS = second / 10;
+/** A neighbour who has just got a promised piece passes it on within this time. */
+const PASS_ON_MS = second;
 /** A duplicate request is cancelled only if the peer has this long to pass its bytes on. */
 const MIN_YIELD_MS = second / 2;
 /** A viewer who uploads requests its expected shortfall this long before the deadline, unless it is smaller than this. */
@@ -87,7 +89,7 @@ class LiveSegment {
 
     const rest = this.#ranges(this.#open, MAX_GAP_BYTES);
     const sparedUntil = originSparedUntil(this.#window, chunkAt);
-    const fallbackAt = Math.max(this.#latestStartOf(rest), sparedUntil);
+    const fallbackAt = Math.max(this.#latestStartOf(rest), sparedUntil, this.#promisedUntil());
     if (context.now + MIN_YIELD_MS < fallbackAt) this.#yieldToPeers();
     // The end of a request causes the next plan.
     if (origin.count + context.otherContents.originFetches >= options.maxOriginFetches && !wants.alone)
@@ -116,6 +118,27 @@ class LiveSegment {
     const headAt = piece === this.#open[0] || ranges.length === 0 ? latestAt : endsAt;
     return (
       Math.min(headAt, endsAt - (bytes * second) / bytesPerSecond) - originLeadMs(transfer, this.#window)
+    );
+  }
+
+  /** Until when the fallback waits for a download of another viewer; see `Deadline.promisesFirstMs`. */
+  #promisedUntil(): number {
+    const { transfer, sources } = this.#input;
+    const { since, promisesFirstMs } = this.#window;
+    if (!promisesFirstMs) return 0;
+    const passedOnAt = (piece: number) =>
+      transfer.availability.of(piece) === 0
+        ? Number.POSITIVE_INFINITY
+        : sources.expectedUntil(piece) - transfer.options.backupAfterMs + PASS_ON_MS;
+    const times = this.#open.filter((piece) => this.#isPromised(piece)).map(passedOnAt);
+    return Math.min(since + promisesFirstMs, Math.max(0, ...times));
+  }
+
+  /** True also after the promise's timeout. */
+  #isPromised(piece: number): boolean {
+    const { transfer, sources } = this.#input;
+    return (
+      sources.expectedUntil(piece) > 0 && !!transfer.expected.promisedBy(blockOf(transfer.geometry, piece))
     );
   }
 
@@ -149,7 +172,6 @@ class LiveSegment {
   /** When this viewer fetches a piece for the audience, if nothing changes. */
   #turnOf(piece: number, sparedUntil: number): number {
     const { transfer, context, sources } = this.#input;
-    const { geometry, expected } = transfer;
     const { kind, takeoverMs = 0 } = this.#window;
     if (isSmall(transfer, piece)) return 0;
     const source = sources.sourceOf(piece);
@@ -157,8 +179,7 @@ class LiveSegment {
     const until = sources.expectedUntil(piece);
     // A peer that is fetching it may stall.
     if (source === "peer-fetching" && until <= context.now) return context.now + CHECK_MS;
-    if (until > 0 && expected.promisedBy(blockOf(geometry, piece)))
-      return kind === "playing" ? until + takeoverMs : Number.POSITIVE_INFINITY;
+    if (this.#isPromised(piece)) return kind === "playing" ? until + takeoverMs : Number.POSITIVE_INFINITY;
     const discoveredAt = this.#head.discoveryTimeoutAt - originLeadMs(transfer, this.#window);
     return context.isDiscovering ? Math.max(until, discoveredAt, sparedUntil) : until;
   }

@@ -49,6 +49,7 @@ export function segmentDeadline(segment: SegmentFacts, audience: Audience, delay
     stallMs: STALL_MS,
     peersFirstMs: audience.size === "small" ? peersFirst.small : longestMs,
     ...(isOnSlowLink(segment, minBytesPerSecond) && { stepBytes: lengthBytes / FALLBACK_STEPS }),
+    promisesFirstMs: audience.size === "large" ? promisesFirstMs(segment) : undefined,
     takeoverMs: delay * TAKEOVER_SEGMENTS * (segment.durationMs ?? 0),
     turnsMs: Math.min(
       MAX_TURNS_MS,
@@ -156,6 +157,18 @@ const KEEPS_UP_SHARE = 0.9;
 const JOINING_SEGMENTS = 3;
 /** With less buffer, a moment of bad Wi-Fi would stall playback after that wait. */
 const MIN_JOINING_BUFFER_MS = 2 * second;
+
+/** A second download of the same bytes would end no sooner than the first, and delay that for all. An LL-HLS player cannot wait. */
+function promisesFirstMs({
+  live,
+  partMs,
+  isOriginFull,
+  timeoutMs = Number.POSITIVE_INFINITY,
+}: SegmentFacts): number | undefined {
+  return live && partMs === undefined && isOriginFull
+    ? Math.min(MAX_WAIT_MS, timeoutMs - MAX_OVERRUN_MS)
+    : undefined;
+}
 
 /** How long pieces that are on their way from peers stay with them, even if they are overdue, by the audience's size. */
 function fullOriginWaits(segment: SegmentFacts): Partial<Record<"small" | "large", number>> {
