@@ -217,3 +217,21 @@ test("a joining viewer's segment waits until the size of the audience is known",
   };
   assert.deepEqual([undefined, 12, 13].map(fallsBackAfterMs), [100, 100, 2000]);
 });
+
+test("a live viewer who has more peers than the tracker has counted asks again", () => {
+  const announces = (members: number) => {
+    const live = liveContent(1);
+    const stage = new Stage();
+    stage.input({ type: "tracker", tracker: { state: "up" } });
+    stage.add(live);
+    for (let n = 1; n <= 8; n++) stage.meet(peerNo(n), { content: live });
+    const play = (segment: number) => {
+      stage.input({ type: "candidates", content, candidates: [], members, intervalMs: 120 * second });
+      stage.input({ type: "playing", content, playing: { track: 7, segment } });
+      return of(stage.wait(2 * second), "announce").length;
+    };
+    play(1);
+    return play(2);
+  };
+  assert.deepEqual([announces(8), announces(9)], [1, 0]);
+});

@@ -21,7 +21,7 @@ function worstStalls(worldFor: (seed: number) => AudienceWorld): Metric[] {
   return [{ name: "stallRatio", value, goal: "< 0.01", meaning }];
 }
 
-/** On a full origin, each fallback delays the copy that all others wait for. That collapses in some seeds only. */
+/** On a full origin, each fallback delays the copy that all others wait for. An audience then collapses in some seeds only. */
 export const COLLAPSE_GOALS: readonly GoalWorld[] = [
   {
     name: "no-collapse",

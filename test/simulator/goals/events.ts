@@ -46,6 +46,16 @@ export const EVENT_GOALS: readonly GoalWorld[] = [
     },
   },
   {
+    name: "event-mixed",
+    about: "200 viewers of HD video in mixed homes, on a fast origin",
+    cpuSeconds: 150,
+    run: () =>
+      showMetrics(runEvent(200, { kbit: HD_KBIT, originMbit: 4000, homes: "mixed" }), {
+        offload: "≥ 0.8",
+        requestRatio: "≤ 0.6",
+      }),
+  },
+  {
     name: "event-far",
     about: "30 viewers far from each other, on a fast origin",
     cpuSeconds: 35,

@@ -111,6 +111,12 @@ test("fast peers show that the link has room, whatever the origin's rate", () =>
   assert.deepEqual([headroom.isLow, headroom.blamesOrigin], [false, true]);
 });
 
+test("a viewer in a low rendition has room at five times its bit rate, and still finds the origin slow", () => {
+  const headroom = new Headroom();
+  assert.equal(shares(segmentOf(0.2, 1.5, { live: true }), [1, 1, 1], headroom).at(-1), true);
+  assert.equal(headroom.blamesOrigin, true);
+});
+
 function besideFullOrigin(): Headroom {
   const headroom = new Headroom();
   headroom.measured(SEGMENT, 0, 100_000);

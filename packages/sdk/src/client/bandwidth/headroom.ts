@@ -85,7 +85,6 @@ export class Headroom {
     const isOriginFast = origin >= Math.min(aboveLadder, share * need);
     const arePeersFast = (peers?.expected ?? 0) >= aboveLadder;
     const isFresh = this.#ageMs <= STALE_MS;
-    // A full origin may keep players in a rendition that takes only a small part of what it sends each, so that is no sign of health.
     const isSteady = (isOriginFast || origin >= share * AMPLE_RATIO * played) && isFresh && !isRising;
     const mayWait = origin >= share * LIVE_RATIO * played || dueInMs >= durationMs + TIGHT_RESERVE_MS;
     const hasChosen = isSteady && this.#wasSteady;
@@ -100,6 +99,7 @@ export class Headroom {
     const mayBeOrigin = this.#isLinkProven || this.#untilRetry <= 0;
     const hasBuffer = partMs === undefined || dueInMs >= MIN_TRY_BUFFER_MS;
     this.#mayTry = mayBeOrigin && (hasBuffer || this.#wasOriginBehind);
+    // Also with room: a full origin may keep players in a rendition that takes only a small part of what it sends each.
     this.blamesOrigin = !isOriginFast && mayBeOrigin;
     this.#slowSegments = this.blamesOrigin ? this.#slowSegments + 1 : 0;
     return this.blamesOrigin !== blamesOrigin || Number.isInteger(Math.log2(this.#slowSegments));

@@ -199,8 +199,9 @@ export class OpenManifest {
     if (this.#isClosed || !this.manifest.geometry.hasResource(index)) return undefined;
     if (isSegment(request)) this.#uploads.played(index, request.range !== null);
     if (request.playback?.live && isVideoSegment(request.playback)) {
-      const isRepeatable = hasOnlyUrl(request, this.manifest.listedUrl(index));
+      const isRepeatable = predictsNextRequest(request, this.manifest.listedUrl(index));
       this.#repeatable = isRepeatable ? { resource: index, init: request.init } : undefined;
+      if (!isRepeatable) this.prefetch();
     }
     return this.#responder.respond(index, request);
   }
@@ -344,8 +345,11 @@ export class OpenManifest {
   }
 }
 
-/** True unless a playing player has added anything to the listed URL: a signature or a header may differ for each segment. */
-function hasOnlyUrl({ url, range, init, playback, isStoreOnly }: PlainGet, listedUrl: string): boolean {
+/** True if a playing player has added nothing to the listed URL. A signature or a header may differ for each segment. */
+function predictsNextRequest(
+  { url, range, init, playback, isStoreOnly }: PlainGet,
+  listedUrl: string,
+): boolean {
   const hasHeaders = range !== null || Object.keys(init?.headers ?? {}).length > 0;
   return url === listedUrl && !hasHeaders && !playback?.isPaused && !isStoreOnly;
 }
