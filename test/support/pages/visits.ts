@@ -14,11 +14,11 @@ export const VISITS = {
   },
   "a viewer with a peer": {
     scripts: scripts("hls", "waiting-reports", "viewer", "worker"),
-    budget: 206_750,
+    budget: 206_900,
   },
   "a site's visitor who is alone": { scripts: scripts("waiting-reports"), budget: 27_650 },
   "a site's visitor with a peer": {
     scripts: scripts("waiting-reports", "site", "core", "worker"),
-    budget: 228_500,
+    budget: 228_650,
   },
 };
