@@ -225,13 +225,14 @@ test("a live viewer who has more peers than the tracker has counted asks again",
     stage.input({ type: "tracker", tracker: { state: "up" } });
     stage.add(live);
     for (let n = 1; n <= 8; n++) stage.meet(peerNo(n), { content: live });
-    const play = (segment: number) => {
+    const play = () => {
+      const seen = stage.effects.length;
       stage.input({ type: "candidates", content, candidates: [], members, intervalMs: 120 * second });
-      stage.input({ type: "playing", content, playing: { track: 7, segment } });
-      return of(stage.wait(2 * second), "announce").length;
+      stage.input({ type: "playing", content, playing: { track: 7 } });
+      return of([...stage.effects.slice(seen), ...stage.wait(2 * second)], "announce").length;
     };
-    play(1);
-    return play(2);
+    play();
+    return play();
   };
   assert.deepEqual([announces(8), announces(9)], [1, 0]);
 });

@@ -192,7 +192,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "fetch-at-publication": ["handlers/turns.ts", "wants.ahead = «resource»;", "undefined", "evening"],
     "early-shortfall": ["transfer/live-plan.ts", "if (!«context.uploads» ||", "false", "distant-evening"],
     "spread-takeovers": [SEGMENT_DEADLINE, "«delay» * TAKEOVER_SEGMENTS", "0", "rush"],
-    "collision-backoff": ["handlers/turns.ts", "«open.turnBackoff» * timing", "0", "few-parts"],
+    "collision-backoff": ["handlers/turns.ts", "«backoff» * timing", "0", "few-parts"],
     "full-live-buffer": [SEGMENT_DEADLINE, "&& «!isAtTarget»", "true", "short-evening"],
     "finish-before-abandon": [SEGMENT_DEADLINE, "Math.min(«MAX_OVERRUN_MS»", "0", "starved-event"],
     "suspect-own-link": [SEGMENT_DEADLINE, "«originMs > ORIGIN_MARGIN * peersMs»", "true", "tight-links"],

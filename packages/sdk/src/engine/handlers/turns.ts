@@ -57,6 +57,14 @@ export function onSegmentPublished(
   drawTurns(state, open, want, { spareMs: durationMs, spreadMs, maxBackoffMs: spreadMs, rivals });
 }
 
+/**
+ * Viewers with equal uplinks would all fetch each segment at the same moment. So each delays its turn by a random share of the longest
+ * backoff, except one who has fetched a segment within so many durations. A faster uplink still comes first sooner or later. That gains
+ * little among far peers, whose connections carry less than their uplinks.
+ */
+const MIN_BACKOFF = { near: 1 / 8, far: 3 / 4 };
+const LAST_SEGMENTS = 1.5;
+
 function drawTurns(state: EngineState, open: OpenContent, want: Want, timing: Timing): void {
   const { random, options, peers, now } = state;
   const { geometry, expected, origin } = open.transfer;
@@ -66,7 +74,10 @@ function drawTurns(state: EngineState, open: OpenContent, want: Want, timing: Ti
   const others = [...peers.values()].filter(mayFetchToo).length;
   if (options.seedsLive || expected.hasTurn(run.first) || !(isLarge || others > 0)) return;
   const blocks = blocksOf(geometry, run);
-  open.turnBackoff ??= random.next();
+  const hasFetchedLast =
+    open.fetchedAt !== undefined && now < open.fetchedAt + LAST_SEGMENTS * durationOf(want);
+  const least = MIN_BACKOFF[arePeersFar(state) ? "far" : "near"];
+  const backoff = hasFetchedLast ? 0 : least + (1 - least) * random.next();
   const turnsMs = blockTurnsMs(
     {
       ...timing,
@@ -76,7 +87,7 @@ function drawTurns(state: EngineState, open: OpenContent, want: Want, timing: Ti
       durationMs: durationOf(want),
       uploadMs: others > 0 ? uploadMs(state, want, isLarge) : 0,
       rivals: isLarge ? timing.rivals : undefined,
-      backoffMs: open.turnBackoff * timing.maxBackoffMs,
+      backoffMs: backoff * timing.maxBackoffMs,
     },
     random,
   );
@@ -88,16 +99,19 @@ const MIN_COPIES = 2;
 /** From this round trip on, a little packet loss keeps one connection from passing on a segment in time. */
 const FAR_MS = 60;
 
+function arePeersFar({ peers }: EngineState): boolean {
+  const nearestMs = Math.min(...Array.from(peers.values(), (peer) => peer.baseRoundTripMs));
+  return Number.isFinite(nearestMs) && nearestMs > FAR_MS;
+}
+
 /** How long we need to upload a segment once. */
 function uploadMs(state: EngineState, want: Want, isLarge: boolean): number {
-  const { uploadAllowed, uploadBytesPerSecond, uplink, peers } = state;
+  const { uploadAllowed, uploadBytesPerSecond, uplink } = state;
   const bytes = want.end - want.start;
-  const nearestMs = Math.min(...Array.from(peers.values(), (peer) => peer.baseRoundTripMs));
-  const isFar = Number.isFinite(nearestMs) && nearestMs > FAR_MS;
   // To near peers, a low rate without a queue shows only a connection's slow start. Late turns would never correct it.
   const provenBytesPerSecond = Math.max(
     uplink.provenBytesPerSecond((MIN_COPIES * bytes * second) / durationOf(want)),
-    isFar || isLarge ? 0 : uplink.bytesPerSecond,
+    arePeersFar(state) || isLarge ? 0 : uplink.bytesPerSecond,
   );
   return (bytes * second) / (uploadAllowed ? Math.min(provenBytesPerSecond, uploadBytesPerSecond) : 0);
 }
@@ -106,13 +120,7 @@ function durationOf({ segment }: Want): number {
   return segment?.durationMs || Number.POSITIVE_INFINITY;
 }
 
-/** Whoever backs off after a collision waits for at least this share of the longest backoff. */
-const MIN_BACKOFF = 1 / 4;
-
-/**
- * Viewers with equal uplinks would all fetch each segment at the same moment. So each delays its turns at random, except the one who
- * fetched the last segment. If two did, the one with the higher id backs off.
- */
+/** Of two viewers who have fetched the same segment, the one with the higher id backs off. */
 export function onSegmentFetching(
   state: EngineState,
   open: OpenContent,
@@ -120,7 +128,7 @@ export function onSegmentFetching(
   runs: readonly PieceRun[],
 ): void {
   if (peer.id < state.self && runs.some(({ first }) => open.transfer.expected.isOurs(first)))
-    open.turnBackoff = MIN_BACKOFF + (1 - MIN_BACKOFF) * state.random.next();
+    open.fetchedAt = undefined;
 }
 
 /** True for a peer that has lately played what we play. */
