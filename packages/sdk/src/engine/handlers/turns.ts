@@ -57,13 +57,19 @@ export function onSegmentPublished(
   drawTurns(state, open, want, { spareMs: durationMs, spreadMs, maxBackoffMs: spreadMs, rivals });
 }
 
-/**
- * Viewers with equal uplinks would all fetch each segment at the same moment. So each delays its turn by a random share of the longest
- * backoff, except one who has fetched a segment within so many durations. A faster uplink still comes first sooner or later. That gains
- * little among far peers, whose connections carry less than their uplinks.
- */
-const MIN_BACKOFF = { near: 1 / 8, far: 3 / 4 };
+const MIN_BACKOFF = 1 / 8;
 const LAST_SEGMENTS = 1.5;
+
+/**
+ * From 0 to 1. Viewers with equal uplinks would all fetch each segment at the same moment, so each delays its turn at random, except the
+ * one who fetched the last segment. A faster uplink still comes first sooner or later. Among far peers, whose connections carry less than
+ * their uplinks, that gains nothing, and whoever has fetched stays ready to.
+ */
+function drawBackoff(state: EngineState, { fetchedAt }: OpenContent, durationMs: number): number {
+  if (fetchedAt !== undefined && (arePeersFar(state) || state.now < fetchedAt + LAST_SEGMENTS * durationMs))
+    return 0;
+  return MIN_BACKOFF + (1 - MIN_BACKOFF) * state.random.next();
+}
 
 function drawTurns(state: EngineState, open: OpenContent, want: Want, timing: Timing): void {
   const { random, options, peers, now } = state;
@@ -74,10 +80,7 @@ function drawTurns(state: EngineState, open: OpenContent, want: Want, timing: Ti
   const others = [...peers.values()].filter(mayFetchToo).length;
   if (options.seedsLive || expected.hasTurn(run.first) || !(isLarge || others > 0)) return;
   const blocks = blocksOf(geometry, run);
-  const hasFetchedLast =
-    open.fetchedAt !== undefined && now < open.fetchedAt + LAST_SEGMENTS * durationOf(want);
-  const least = MIN_BACKOFF[arePeersFar(state) ? "far" : "near"];
-  const backoff = hasFetchedLast ? 0 : least + (1 - least) * random.next();
+  const backoff = drawBackoff(state, open, durationOf(want));
   const turnsMs = blockTurnsMs(
     {
       ...timing,
