@@ -56,7 +56,7 @@ const PAGE_FLOORS: Floors = [
     "script-attributes.ts",
     "site-tabs.ts",
   ],
-  ["base-rivulet.ts", "presence", "tabs"],
+  ["base-rivulet.ts", "presence", "quiet-page.ts", "tabs"],
   ["advice", "diagnosis", "stand-in.ts", "stored-segments.ts"],
   ["visit"],
   ["app", "tag"],

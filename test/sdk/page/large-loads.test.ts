@@ -4,14 +4,14 @@ import { test } from "node:test";
 import { reportLargeLoad, watchLargeLoads } from "#sdk/page/large-loads.ts";
 
 test("each listener gets the latest earlier reports of large loads, and later ones until it stops", () => {
-  const early: [string, boolean][] = [];
-  const late: [string, boolean][] = [];
+  const early: [string, string][] = [];
+  const late: [string, string][] = [];
   watchLargeLoads((...report) => early.push(report));
-  for (let file = 0; file < 20; file++) reportLargeLoad(`/${file}`, file === 19);
+  for (let file = 0; file < 20; file++) reportLargeLoad(`/${file}`, file === 19 ? "local" : "download");
   const stop = watchLargeLoads((...report) => late.push(report));
-  reportLargeLoad("/last", true);
+  reportLargeLoad("/last", "needs-engine");
   assert.equal(early.length, 21);
   stop();
-  reportLargeLoad("/unseen", false);
+  reportLargeLoad("/unseen");
   assert.deepEqual(late, early.slice(4, 21));
 });

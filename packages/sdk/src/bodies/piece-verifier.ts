@@ -2,7 +2,7 @@ import { concatBytes, equalBytes, KIB } from "../base/bytes.ts";
 import { HASH_BYTES } from "../content/limits.ts";
 import type { FileHashes } from "../content/manifest.ts";
 
-type Hashed = Pick<FileHashes, "sizeBytes" | "pieceBytes" | "hashes">;
+export type Hashed = Pick<FileHashes, "sizeBytes" | "pieceBytes" | "hashes">;
 
 /** A part of a piece of this size is worth keeping until another response completes it. */
 const LARGE_PIECE_BYTES = 256 * KIB;
@@ -15,6 +15,15 @@ export function hashOf({ hashes }: Hashed, piece: number): Uint8Array {
 export async function matchesHash(file: Hashed, piece: number, bytes: Uint8Array): Promise<boolean> {
   const digest = await crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>);
   return equalBytes(new Uint8Array(digest), hashOf(file, piece));
+}
+
+/** `bytes`: whole pieces, the first of which begins at byte `start` of the file. */
+export async function matchesHashes(file: Hashed, start: number, bytes: Uint8Array): Promise<boolean> {
+  const { pieceBytes } = file;
+  const matches = Array.from({ length: Math.ceil(bytes.byteLength / pieceBytes) }, (_, at) =>
+    matchesHash(file, start / pieceBytes + at, bytes.subarray(at * pieceBytes, (at + 1) * pieceBytes)),
+  );
+  return !(await Promise.all(matches)).includes(false);
 }
 
 /**
@@ -72,14 +81,7 @@ export class PieceVerifier {
     const first = Math.min(end, Math.ceil(start / pieceBytes) * pieceBytes);
     const pieces = first > start ? complete.slice(first - start) : complete;
     this.#adoptPart(start, complete.slice(0, first - start));
-    const matches = Array.from({ length: Math.ceil(pieces.byteLength / pieceBytes) }, (_, at) =>
-      matchesHash(
-        this.#file,
-        first / pieceBytes + at,
-        pieces.subarray(at * pieceBytes, (at + 1) * pieceBytes),
-      ),
-    );
-    this.isWrong = (await Promise.all(matches)).includes(false);
+    this.isWrong = !(await matchesHashes(this.#file, first, pieces));
     if (!this.isWrong && pieces.byteLength > 0) await this.#adopt(first, pieces);
   }
 

@@ -4,7 +4,9 @@ import { pageShared } from "../platform/page-shared.ts";
  * How `rivulet-early.js` tells `rivulet.js` of large files. Either may run first.
  */
 
-type Listener = (url: string, needsEngine: boolean) => void;
+/** `local`: the file is on the device. `needs-engine`: it is too large for memory, so only an engine can keep it. */
+type LoadKind = "local" | "download" | "needs-engine";
+type Listener = (url: string, kind: LoadKind) => void;
 
 const MAX_REPORTS = 16;
 
@@ -12,10 +14,10 @@ const MAX_REPORTS = 16;
 const reports = (): Parameters<Listener>[] => pageShared("large-loads", []);
 const listeners = (): Set<Listener> => pageShared("large-load-listeners", new Set());
 
-/** A large download or a player has begun. `needsEngine`: the file is too large for memory, so only an engine can keep it. */
-export function reportLargeLoad(url: string, needsEngine: boolean): void {
-  if (reports().push([url, needsEngine]) > MAX_REPORTS) reports().shift();
-  for (const listener of listeners()) listener(url, needsEngine);
+/** A script or a player has begun to load a large file. */
+export function reportLargeLoad(url: string, kind: LoadKind = "download"): void {
+  if (reports().push([url, kind]) > MAX_REPORTS) reports().shift();
+  for (const listener of listeners()) listener(url, kind);
 }
 
 /** Replays the latest reports first. Returns a function that stops it. */

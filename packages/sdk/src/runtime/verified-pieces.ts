@@ -15,7 +15,7 @@ const MAX_RECEIVED_BYTES = 16 * MIB;
 
 /**
  * The pieces of one content, between the engine and the store. Nothing leaves here unverified: what comes from the
- * network is hashed before it is stored, and what an earlier visit stored is hashed when it is first read.
+ * network is hashed before it is stored, and again whenever it is read from disk, which reports no damage.
  */
 export class VerifiedPieces {
   /** What the store has not confirmed yet. */
@@ -26,8 +26,9 @@ export class VerifiedPieces {
   readonly #store: PieceStore;
   readonly #segments: StoredSegments | undefined;
   readonly #hasher: Hasher;
-  /** Pieces whose bytes in the store were hashed since this page began. */
+  /** Pieces whose bytes in the store were hashed since this page began, and those bytes while they are in memory. */
   readonly #verified = new Set<number>();
+  readonly #hashed = new WeakSet<Uint8Array>();
   /** The received parts of verified pieces. The store has a copy, so nobody else reads these bytes. */
   readonly #received = new ByteCache<number, { parts: Uint8Array[]; byteLength: number }>(
     memoryLimit(MAX_RECEIVED_BYTES),
@@ -98,6 +99,7 @@ export class VerifiedPieces {
   keep(piece: number, bytes: Uint8Array): void {
     this.#forgetOldPieces();
     this.#verified.add(piece);
+    this.#hashed.add(bytes);
     const resource = this.#geometry.resourceOf(piece);
     const { path, sizeBytes } = this.#geometry.resource(resource);
     // The store would leave room for the site's own copy of each large segment.
@@ -115,7 +117,7 @@ export class VerifiedPieces {
     if (!this.#geometry.has(piece)) return undefined;
     const name = this.#nameOf(piece);
     const stored = await this.#store.get(name).catch(() => undefined);
-    if (stored && this.#verified.has(piece)) return stored;
+    if (stored && this.#hashed.has(stored)) return stored;
     // The HTTP cache may have another version at any time, so these are hashed at each read.
     const bytes = stored ?? (await this.#segments?.read(piece, name).catch(() => undefined));
     // It may have been evicted meanwhile.
@@ -125,6 +127,7 @@ export class VerifiedPieces {
       return undefined;
     }
     if (stored) this.#verified.add(piece);
+    this.#hashed.add(bytes);
     return bytes;
   }
 

@@ -9,16 +9,6 @@ const ALONE_POLLS = (5 * second) / POLL_EVERY_MS;
 
 /** A dial opens within this time, as a rule. */
 const CONNECT_TIMEOUT_MS = 1.5 * second;
-/** A new peer has said by then what it has. */
-const BITFIELD_MS = second / 5;
-
-/** Settles when a request can find the peers that are being dialled. A compressed response that begins without them stays so. */
-export async function peersConnected(engine: Pick<Client, "hasPeers" | "stats">): Promise<void> {
-  const isPending = () => engine.hasPeers !== false && engine.stats.peers.length === 0;
-  if (!isPending()) return;
-  for (let ms = 0; ms < CONNECT_TIMEOUT_MS && isPending(); ms += POLL_EVERY_MS) await sleep(POLL_EVERY_MS);
-  if (engine.stats.peers.length > 0) await sleep(BITFIELD_MS);
-}
 
 /** Whether the signaling server names a peer. */
 export async function awaitHasPeers(engine: Pick<Client, "hasPeers">): Promise<boolean> {

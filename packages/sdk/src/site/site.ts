@@ -23,7 +23,7 @@ import { adviceOnMissedFiles, type PageRequests } from "./missed-files.ts";
 import { watchNativeHls } from "./native-hls-loader.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { watchPageRequests } from "./page-requests.ts";
-import { awaitHasPeers, peersConnected, watchPeers } from "./peer-watch.ts";
+import { awaitHasPeers, watchPeers } from "./peer-watch.ts";
 import { forPlayer } from "./played-files.ts";
 import { personalLoads, reportPageLoads } from "./seeding/page-loads.ts";
 import { ServiceWorkerClient } from "./service-worker-client.ts";
@@ -71,7 +71,6 @@ export class Site implements TabPage {
   /** Before code that waits for the Service Worker continues, which may start a Web Worker and its download. */
   async #settle(current: BaseRivulet): Promise<true> {
     this.#readRequests = await watchPageRequests(this.#visit, current, this.#serviceWorker?.worker ?? null);
-    if (this.#leader) await peersConnected(this.#leader.engine);
     return true;
   }
 

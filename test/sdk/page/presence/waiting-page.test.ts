@@ -80,17 +80,17 @@ async function open(
       sent.filter((one): one is AnnounceMessage => one.type === "announce" && one.file === true),
     /** Resolves once what was reported before has been hashed too. */
     async joined(path: string) {
-      reportLargeLoad(SITE + path, false);
+      reportLargeLoad(SITE + path);
       await waitFor(() => page.presence.swarms.has(swarmOf(path)));
     },
   };
 }
 
 test("a waiting page announces the engine's swarms of the large listed files that it loads, also from a mirror", async (t) => {
-  reportLargeLoad(`${SITE}a`, false);
+  reportLargeLoad(`${SITE}a`);
   const { timed, fileAnnounces } = await open(t, { mirrors: ["https://cdn.example/v1"], exclude: ["/d"] });
   for (const path of ["small", "unlisted", "d", "b"]) timed(path, 0);
-  reportLargeLoad("https://cdn.example/v1/c", false);
+  reportLargeLoad("https://cdn.example/v1/c");
   await waitFor(() => fileAnnounces().length >= 3);
   assert.deepEqual(
     new Set(fileAnnounces().map(({ content }) => content)),
@@ -145,7 +145,7 @@ for (const [what, path, options, uploads, wakes] of [
 ] as const)
   test(`a file that only an engine can keep ${what}`, async (t) => {
     const { joined, receive, events } = await open(t, options, { isWelcomed: false });
-    reportLargeLoad(SITE + path, true);
+    reportLargeLoad(SITE + path, "needs-engine");
     await joined("b");
     assert.equal(events.wakes, 0);
     await receive({ type: "welcome", policy: { ...OPEN_POLICY, uploads } });

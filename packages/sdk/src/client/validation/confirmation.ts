@@ -10,6 +10,8 @@ import { compareResponse, type Described, type ResponseHead } from "./response-m
 /** How much later than the probe the manifest may arrive. It may be on another host, which is down. */
 const MANIFEST_WAIT_MS = second;
 
+const CLOCK_SKEW_MS = 60 * second;
+
 export type ConfirmedHead = Pick<OriginHead, "headers" | "saidAt">;
 
 interface Evidence {
@@ -60,10 +62,21 @@ export function isFresh(head: ConfirmedHead, now = Date.now()): boolean {
   return now - head.saidAt + Number(headers.get("age") ?? 0) * second < lifetimeMs(headers, head.saidAt);
 }
 
-/** CORS hides Age, so another origin's response may have been about to expire. */
-export function isKnownFresh(head: ConfirmedHead, url: string): boolean {
+/**
+ * CORS hides Age, so another origin's response may have been about to expire. But it is no older than its file, and servers
+ * write `Expires` for the same moment as `max-age`.
+ */
+export function isKnownFresh(head: ConfirmedHead, url: string, now = Date.now()): boolean {
   const headers = headersOf(head);
-  return isFresh(head) && (!isCrossOrigin(url) || headers.has("age") || isImmutable(headers));
+  const dateOf = (name: string) => Date.parse(headers.get(name) ?? "");
+  const lifetime = lifetimeMs(headers, head.saidAt);
+  const expires = dateOf("expires");
+  const isBounded =
+    now < dateOf("last-modified") + lifetime ||
+    (now < expires && expires < head.saidAt + lifetime + CLOCK_SKEW_MS);
+  return (
+    isFresh(head, now) && (!isCrossOrigin(url) || headers.has("age") || isImmutable(headers) || isBounded)
+  );
 }
 
 function isImmutable(headers: Headers): boolean {

@@ -52,6 +52,8 @@ export interface WaitingEvents {
   /** The player has nothing to spare, so an earlier `wake` no longer holds. */
   rest?(): void;
   explain(cause: BlockingCause): void;
+  /** The page wants no peer, but wakes for one that wants it. */
+  isIdle?(): boolean;
 }
 
 /** For a page that cannot use peers, and connects only to report. */
@@ -226,10 +228,6 @@ export class Presence extends Emitter<PresenceEvents> {
     return this.headroom.isLow || this.isSlowTv === true;
   }
 
-  get #takesPeers(): boolean {
-    return this.#connects && !this.#isLow;
-  }
-
   /** A player has loaded a segment from the origin. */
   measured(segment: MeasuredSegment, bodyMs: number): void {
     if (!isVideoSegment(segment)) return;
@@ -328,7 +326,7 @@ export class Presence extends Emitter<PresenceEvents> {
     if (!this.swarms.has(content)) return;
     for (const { peer: to } of peers) {
       this.hasOwnTab ||= own.includes(to);
-      if (own.includes(to) || !this.#takesPeers) continue;
+      if (own.includes(to) || !this.#connects || this.#isLow || this.#events.isIdle?.()) continue;
       // The other page may be waiting too, and then loads its engine in parallel.
       this.send({ type: "introduce", to, content, ...PROBE });
       this.#events.wake();

@@ -108,10 +108,10 @@ export class WaitingPage {
       if (swarms.lists(name) && !swarms.title) void this.#joinFile(name, decodedBodySize);
     };
     const unobserve = observeTimings(onTiming, { buffered: true });
-    const unwatch = watchLargeLoads((url, needsEngine) => {
+    const unwatch = watchLargeLoads((url, kind) => {
       if (!swarms.lists(url)) return;
       void this.#joinFile(url);
-      if (needsEngine) void this.#wakeToKeep(url);
+      if (kind === "needs-engine") void this.#wakeToKeep(url);
     });
     return () => {
       unobserve();

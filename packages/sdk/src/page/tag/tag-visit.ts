@@ -42,6 +42,7 @@ export class TagVisit extends Visit {
   declare readonly scripts: ScriptLoader;
   /** A Service Worker that has seen all requests of this page. */
   readonly controller = attempt(() => navigator.serviceWorker.controller) ?? undefined;
+  declare readonly isReturn: boolean;
   declare readonly requests: RequestLog;
   /** Set for the script tag's instance, which also serves the page's elements and its Service Worker. */
   declare current: BaseRivulet | undefined;
@@ -55,6 +56,7 @@ export class TagVisit extends Visit {
     super(scripts, options, siteOptions);
     requests ??= new RequestLog();
     this.requests = requests;
+    this.isReturn = hasRivuletName(this.controller) || wasCached(scripts.tag?.src);
     this.ipfs =
       this.options.gateways && scripts.load("site").then((site) => (site as SiteScript).serveIpfs(this));
     this.ipfs?.catch(() => undefined);
@@ -95,4 +97,10 @@ export class TagVisit extends Visit {
   get #hasServiceWorker(): boolean {
     return (this.siteOptions.worker ?? "off") !== "off";
   }
+}
+
+/** False where the script's server does not allow Resource Timing. */
+function wasCached(url = ""): boolean {
+  const [timing] = performance.getEntriesByName(url) as PerformanceResourceTiming[];
+  return timing !== undefined && timing.transferSize < timing.encodedBodySize;
 }

@@ -16,6 +16,7 @@ import { isVideoSegment, type RivuletRequestInit, type SegmentDetails } from "..
 import type { SwitchOptions } from "../../client/policy/switches.ts";
 import type { PlayerState } from "../../client/quality/measured-media.ts";
 import { setupWaitMs } from "../../client/setup-wait.ts";
+import { listen } from "../../platform/abort.ts";
 import { warnInConsole } from "../../platform/console.ts";
 import { deferred, resultWithin, sleep, within } from "../../platform/timers.ts";
 import { pageUrl } from "../../platform/urls.ts";
@@ -26,6 +27,7 @@ import type { BaseRivulet, PageVisit } from "../base-rivulet.ts";
 import type { BlockingCause } from "../blocking-cause.ts";
 import { firstFrames } from "../first-frames.ts";
 import { WaitingPage, type WaitingSite } from "../presence/waiting-page.ts";
+import { onLargeDownload, onLoad } from "../quiet-page.ts";
 import { VisitState } from "./visit-state.ts";
 
 /**
@@ -50,6 +52,9 @@ export abstract class Visit extends VisitState implements PageVisit {
   readonly #rested = deferred();
   /** How long its scripts would take at the segments' rate. Another host may share their bottleneck. */
   #engineLoadMs = 0;
+  #needsPeers = false;
+  /** The visitor has been on the site before, and has its files. */
+  declare readonly isReturn: boolean | undefined;
   /** Rejects where the browser or the options let the page share nothing. */
   #checked: Promise<unknown> | undefined;
   readonly #explained = new Set<BlockingCause["is"]>();
@@ -134,7 +139,7 @@ export abstract class Visit extends VisitState implements PageVisit {
     const timeoutAt = performance.now() + waitMs;
     if (playback) {
       // In a later task, when the request has been sent.
-      void sleep(1).then(this.#begun.resolve);
+      void sleep(1).then(this.#needPeers);
       this.waiting?.played(url, segment);
       this.adviceTrigger?.lookSoon();
       this.hasPlayer = true;
@@ -164,7 +169,7 @@ export abstract class Visit extends VisitState implements PageVisit {
 
   /** Whether the signaling server has named another visitor by this time, or the page wants its engine anyway. */
   async hasPeers(timeoutAt: number): Promise<boolean> {
-    this.#begun.resolve();
+    this.#needPeers();
     return this.hasConsent && this.#wantsEngine(timeoutAt - performance.now());
   }
 
@@ -244,20 +249,35 @@ export abstract class Visit extends VisitState implements PageVisit {
     return this.siteOptions.engineStart === "lazy" || this.waiting !== undefined;
   }
 
-  /** `waitFor` gets that of a player's library. A page with files has no such request to wait for. */
+  /**
+   * `waitFor` gets that of a player's library. A first page with files has no such request to wait for, but a return has most
+   * of its files already, and would only be slowed down.
+   */
   #awaitFirstRequest(): void {
-    const { promise, resolve } = this.#begun;
+    const { resolve } = this.#begun;
+    const { signal } = this.page;
     const onLoadStart = () => {
       for (const { currentSrc } of document.querySelectorAll("video"))
-        if (currentSrc.startsWith("http")) resolve();
+        if (currentSrc.startsWith("http")) this.#needPeers();
     };
-    if (this.options.manifest || this.siteOptions.worker) resolve();
-    addEventListener("loadstart", onLoadStart, true);
+    const beginLater = () => void setTimeout(resolve, BEGIN_MS);
+    listen(globalThis, "loadstart", onLoadStart, { capture: true, until: signal });
     onLoadStart();
-    void within(BEGIN_MS, promise).then(() => {
-      removeEventListener("loadstart", onLoadStart, true);
-      resolve();
-    });
+    if (!this.options.manifest && !this.siteOptions.worker) return beginLater();
+    signal.addEventListener("abort", onLargeDownload(this.#needPeers, this.waitingSite?.serviceWorker));
+    if (this.isReturn || this.#isIdle) onLoad(beginLater);
+    else resolve();
+  }
+
+  readonly #needPeers = (): void => {
+    this.#begun.resolve();
+    if (this.#isIdle) this.waiting?.presence.announceAll();
+    this.#needsPeers = true;
+  };
+
+  /** The page prefetches nothing and has begun no download, so it loads the engine only for another visitor's sake. */
+  get #isIdle(): boolean {
+    return this.options.prefetchBytes === 0 && Boolean(this.siteOptions.worker) && !this.#needsPeers;
   }
 
   #wait(): void {
@@ -271,7 +291,7 @@ export abstract class Visit extends VisitState implements PageVisit {
     const mayConnect = Promise.all([this.#checked, this.#begun.promise]);
     const waiting = new WaitingPage(
       this.options,
-      { wake, rest, explain },
+      { wake, rest, explain, isIdle: () => this.#isIdle },
       { mayConnect, site: this.waitingSite },
     );
     this.waiting = waiting;
@@ -287,8 +307,7 @@ export abstract class Visit extends VisitState implements PageVisit {
       startPlugin("waiting-reports").catch(wake);
       if (this.options.seedWatched) startPlugin("watched").catch(warnInConsole);
     };
-    if (document.readyState === "complete") startPlugins();
-    else addEventListener("load", startPlugins);
+    onLoad(startPlugins);
   }
 
   #wakeAfterFirstFrame(): void {

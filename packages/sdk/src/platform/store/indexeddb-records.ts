@@ -5,9 +5,8 @@ import type { Connection } from "./connection.ts";
 
 /*
  * The records of the database, which pages share with the Service Worker: the bytes of each piece under its hash, and
- * the records below. Each piece has records of its own, because pieces arrive and are uploaded one by one, and a new
- * deployment reuses those that did not change. Groups of pieces were read faster by pages, but more slowly for uploads.
- * A segment that the manifest service has hashed is stored like one large piece.
+ * the records below. Each piece has records of its own, because pieces arrive one by one. A segment that the manifest
+ * service has hashed is stored like one large piece, and so is a complete file, once the Service Worker has joined it.
  */
 
 /** The database of pages that do not name another. */
@@ -16,6 +15,8 @@ export const DATABASE = "rivulet";
 export const SEGMENT_INDEX = "rivulet-segments";
 /** Followed by a segment's Merkle root: its bytes. */
 export const SEGMENT = "segment:";
+/** Followed by a complete file's Merkle root: its bytes, as a Blob. */
+export const FILE = "file:";
 /** Followed by a piece's hash: its size and last use. */
 const INDEX = "index:";
 /** Followed by the names of the Service Worker's records. */
@@ -61,12 +62,14 @@ export function indexKey(hash: string): string {
 export type RecordChanges = ReadonlyMap<IDBValidKey, unknown>;
 
 /** An index record: what is stored about a piece besides its bytes. */
-interface IndexEntry {
+export interface IndexEntry {
   readonly sizeBytes: number;
   /** When it was last used, ms since 1970, so that uses can be compared across visits. */
   readonly usedAt: number;
   /** Its file is larger than the store's quota. */
   readonly isOversized?: true;
+  /** Of a complete file: its pieces' hashes, by which a new deployment still finds those that did not change. */
+  readonly file?: { readonly pieceBytes: number; readonly hashes: readonly string[] };
 }
 
 /** Reads all index records. `strays` are the keys of incomplete pieces, and of anything unknown. */
@@ -134,7 +137,7 @@ export function isQuotaError(error: unknown): boolean {
 /** The index records as this page knows them, in order of use. Another tab may have changed the database since. */
 export class PieceIndex {
   /** In order of use: the first is the least recently used. */
-  readonly #entries = new Map<string, IndexEntry>();
+  readonly entries = new Map<string, IndexEntry>();
   readonly #now: () => number;
   #lastUse = 0;
   /** The size of all pieces, and of those whose file is larger than the quota. */
@@ -146,17 +149,17 @@ export class PieceIndex {
   }
 
   get(hash: string): IndexEntry | undefined {
-    return this.#entries.get(hash);
+    return this.entries.get(hash);
   }
 
   delete(hash: string): void {
     this.#count(this.get(hash), -1);
-    this.#entries.delete(hash);
+    this.entries.delete(hash);
   }
 
   #set(hash: string, entry: IndexEntry): void {
     this.delete(hash);
-    this.#entries.set(hash, entry);
+    this.entries.set(hash, entry);
     this.#count(entry, 1);
   }
 
@@ -169,16 +172,18 @@ export class PieceIndex {
   /** Uses within one millisecond keep their order, and a clock that was set back does not make older pieces newer. */
   use(hash: string, sizeBytes: number, isOversized: boolean = this.get(hash)?.isOversized ?? false): void {
     this.#lastUse = Math.max(this.#now(), this.#lastUse + 1);
-    this.#set(hash, { sizeBytes, usedAt: this.#lastUse, ...(isOversized && { isOversized }) });
+    const file = this.get(hash)?.file;
+    const usedAt = this.#lastUse;
+    this.#set(hash, { sizeBytes, usedAt, ...(isOversized && { isOversized }), ...(file && { file }) });
   }
 
   /** Takes over what the database has. Later uses that are not written yet stay. */
   refresh(stored: ReadonlyMap<string, IndexEntry>): void {
     const merged = [...stored].map(([hash, entry]): [string, IndexEntry] => {
-      const known = this.#entries.get(hash);
+      const known = this.entries.get(hash);
       return [hash, known && known.usedAt > entry.usedAt ? { ...entry, usedAt: known.usedAt } : entry];
     });
-    this.#entries.clear();
+    this.entries.clear();
     this.bytes = this.oversizedBytes = 0;
     for (const [hash, entry] of merged.sort(([, a], [, b]) => a.usedAt - b.usedAt)) this.#set(hash, entry);
     this.#lastUse = Math.max(this.#lastUse, lastOf(merged)?.[1].usedAt ?? 0);
@@ -188,7 +193,7 @@ export class PieceIndex {
   evict(bytesToFree: number, mayEvict: (hash: string, entry: IndexEntry) => boolean): string[] {
     const evicted: string[] = [];
     let left = bytesToFree;
-    for (const [hash, entry] of this.#entries) {
+    for (const [hash, entry] of this.entries) {
       if (left <= 0) break;
       if (!mayEvict(hash, entry)) continue;
       left -= entry.sizeBytes;

@@ -7,6 +7,7 @@ import { minute, second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
 import { DEADLINE_MS, withDeadline } from "./deadline.ts";
 import { noRoom, type PieceIndex, SEGMENT, writeProblem } from "./indexeddb-records.ts";
+import { locatePieces, type PieceLocation, readJoinedPiece } from "./joined-pieces.ts";
 import { ownBuffer } from "./memory.ts";
 import { bytesOf, RecordStore, type RecordWrite } from "./record-store.ts";
 
@@ -62,6 +63,9 @@ export class IndexedDbStore implements PieceStore {
   readonly #serially = sequence();
   /** Callers share it. With a turn for each, a download faster than the disk would queue them, and their bytes, without limit. */
   #nextWrite: Promise<void> | undefined;
+  /** As of the last refresh: only the Service Worker joins files. */
+  #joined = new Map<string, PieceLocation>();
+  #refreshing: Promise<void> | undefined;
   #refreshedAt = 0;
   #pausedUntil = 0;
   #pauseMs = FIRST_PAUSE_MS;
@@ -81,6 +85,9 @@ export class IndexedDbStore implements PieceStore {
         if (this.#records.allowedBytes === options.quotaBytes) this.#memory.delete(hash);
       },
       onNoRoom: () => this.#report(noRoom()),
+      onRefreshed: () => {
+        this.#joined = locatePieces(this.#index.entries);
+      },
     });
     this.#index = this.#records.index;
     this.#memory = new ByteCache(this.#options.memoryBytes);
@@ -131,8 +138,9 @@ export class IndexedDbStore implements PieceStore {
 
   touch(hashes: readonly string[]): void {
     for (const hash of this.#closing ? [] : hashes) {
-      const entry = this.#index.get(hash);
-      if (entry) this.#use(hash, entry.sizeBytes);
+      const key = this.#keyOf(hash);
+      const entry = this.#index.get(key);
+      if (entry) this.#use(key, entry.sizeBytes);
     }
   }
 
@@ -146,10 +154,11 @@ export class IndexedDbStore implements PieceStore {
 
   async delete(hash: string): Promise<void> {
     if (this.#closing) return;
+    const key = this.#keyOf(hash);
     this.#reads.delete(hash);
     this.#memory.delete(hash);
-    this.#index.delete(hash);
-    if (!this.#isPaused) await this.#enqueue(hash, { bytes: undefined });
+    this.#index.delete(key);
+    if (!this.#isPaused) await this.#enqueue(key, { bytes: undefined });
   }
 
   close(): Promise<void> {
@@ -175,7 +184,13 @@ export class IndexedDbStore implements PieceStore {
     const pending = this.#pending.get(hash);
     return pending
       ? pending.bytes !== undefined
-      : this.#memory.has(hash) || this.#index.get(hash) !== undefined;
+      : this.#memory.has(hash) || this.#index.get(this.#keyOf(hash)) !== undefined;
+  }
+
+  /** That of the record with the piece's bytes. */
+  #keyOf(hash: string): string {
+    const [file = ""] = this.#joined.get(hash) ?? [];
+    return this.#index.get(file) && !this.#index.get(hash) ? file : hash;
   }
 
   /** Whoever reads whole segments has a memory cache for them. */
@@ -190,26 +205,36 @@ export class IndexedDbStore implements PieceStore {
   }
 
   #read(hash: string): Promise<Uint8Array | undefined> {
-    const read = get<unknown>(hash, this.#records.database.store)
+    const read = this.#readRecord(hash)
+      .then(async (bytes) => {
+        if (bytes || !this.#has(hash) || this.#closing) return bytes;
+        // The Service Worker has joined its file. Or another tab, or `forget`, has removed it, and probably more.
+        await this.#refresh();
+        return this.#readRecord(hash);
+      })
       .catch(() => undefined)
       .then((bytes) => {
         if (this.#reads.get(hash) !== read) return this.get(hash);
         this.#reads.delete(hash);
         // Another tab may have stored the piece, so it need not be in the index. An incomplete piece is deleted.
         const entry = this.#index.get(hash);
+        const isKnown = this.#has(hash);
         if (bytes instanceof Uint8Array && (!entry || entry.sizeBytes === bytes.byteLength)) {
-          if (!entry && !this.#closing) this.#use(hash, bytes.byteLength);
+          if (!isKnown && !this.#closing) this.#use(hash, bytes.byteLength);
           this.#remember(hash, bytes);
           return bytes;
         }
-        if (!entry) return undefined;
-        void this.delete(hash);
-        // Whoever has removed it, another tab or `forget`, has probably removed more.
-        if (this.#isIndexOld && !this.#closing) this.#refresh().catch(() => undefined);
+        if (isKnown) void this.delete(hash);
         return undefined;
       });
     this.#reads.set(hash, read);
     return read;
+  }
+
+  #readRecord(hash: string): Promise<unknown> {
+    const { store } = this.#records.database;
+    const location = this.#keyOf(hash) !== hash && this.#joined.get(hash);
+    return location ? readJoinedPiece(location, store) : get(hash, store);
   }
 
   async #enqueue(hash: string, write: RecordWrite): Promise<void> {
@@ -220,11 +245,13 @@ export class IndexedDbStore implements PieceStore {
   }
 
   #refresh(): Promise<void> {
-    return this.#serially(async () => {
+    this.#refreshing ??= this.#serially(async () => {
+      this.#refreshing = undefined;
       await this.#records.refresh();
       this.#refreshedAt = Date.now();
       this.#onChange?.();
     });
+    return this.#refreshing;
   }
 
   /** Writes the pending pieces, and the last use of those that were used. */

@@ -1,14 +1,14 @@
-import { promisifyRequest } from "idb-keyval";
+import { promisifyRequest, type UseStore } from "idb-keyval";
 import { connect } from "./connection.ts";
 import { CATALOGUE, DATABASE, recordsUnder } from "./indexeddb-records.ts";
 
 /*
- * The database as a Service Worker uses it: it writes the records under `worker:` and only reads pieces. This is
+ * The database as a Service Worker uses it: it writes the records under `worker:` and reads pieces. This is
  * bundled into a script of a few kilobytes, so it imports little.
  */
 
 /** Opens the database at the first use. */
-const { store } = connect(DATABASE);
+export const store: UseStore = connect(DATABASE).store;
 
 function read(keys: readonly string[]): Promise<unknown[]> {
   return store("readonly", (records) => Promise.all(keys.map((key) => promisifyRequest(records.get(key)))));

@@ -30,6 +30,8 @@ interface RecordStoreListener {
   onEvicted?(key: string): void;
   /** A record is left out, because the browser's quota is small. */
   onNoRoom?(): void;
+  /** The index has been read again. */
+  onRefreshed?(): void;
 }
 
 /**
@@ -69,6 +71,7 @@ export class RecordStore {
       Promise.all([readIndex(store), promisifyRequest(store.get(REFUSAL))]),
     );
     this.index.refresh(entries);
+    this.#listener.onRefreshed?.();
     this.#countedAt = Date.now();
     this.#writtenBytes = 0;
     const changes = new Map<IDBValidKey, unknown>(strays.map((key) => [key, undefined]));

@@ -2,7 +2,7 @@ import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
 import type { BodyPart } from "../../bodies/resumable-body.ts";
 import { abortReason, throwIfAborted } from "../../platform/abort.ts";
-import { sleep } from "../../platform/timers.ts";
+import { abortable, sleep } from "../../platform/timers.ts";
 import { BodyCopy } from "./body-copy.ts";
 import { ResponseRate } from "./response-rate.ts";
 
@@ -13,6 +13,12 @@ const READ_AHEAD_PAUSE_MS = 100;
 const BODY_READERS = ["arrayBuffer", "blob", "bytes", "formData", "json", "text"].filter(
   (name) => name in Response.prototype,
 );
+
+/** The rest of a download, from another source. */
+export interface Rest extends BodyPart {
+  /** Set if it is the whole body, and can be read into one buffer. That takes half as long as collecting a stream. */
+  readAll?(): Promise<Uint8Array<ArrayBuffer>>;
+}
 
 /** The origin's response to a page's request, passed on as it arrives. Another source can continue it (transfer.ts). */
 export class Download {
@@ -27,13 +33,15 @@ export class Download {
   isTransferred = false;
   /** What the engine has not had yet; undefined once it will get no more. */
   copy: BodyCopy | undefined = new BodyCopy();
+  /** When the origin responded, ms since 1970. */
+  readonly saidAt = Date.now();
   readonly #abort: AbortController;
   readonly #rate = new ResponseRate(performance.now());
   readonly #unread: Uint8Array[] = [];
   /** Of `receivedBytes`, those that the page has read. */
   #passedBytes = 0;
   #origin: ReadableStreamDefaultReader<Uint8Array> | undefined;
-  #rest: BodyPart | undefined;
+  #rest: Rest | undefined;
   #reading: Promise<void> | undefined;
   #end: { readonly error?: unknown } | undefined;
   #endedAt: number | undefined;
@@ -81,7 +89,7 @@ export class Download {
   }
 
   /** Cancels the origin's response. `rest` has the bytes from `receivedBytes` on. */
-  continueWith(rest: BodyPart): void {
+  continueWith(rest: Rest): void {
     this.#rest = rest;
     this.isTransferred = true;
     this.close();
@@ -137,11 +145,29 @@ export class Download {
       return chunk;
     }
     if (this.#end && "error" in this.#end) throw this.#end.error;
-    return this.#rest?.read().catch((cause: unknown) => {
-      const error = new TypeError("network error", { cause });
-      this.#end ??= { error };
-      throw error;
-    });
+    return this.#rest?.read().catch((cause: unknown) => this.#fail(cause));
+  }
+
+  #fail(cause: unknown): never {
+    const error = new TypeError("network error", { cause });
+    this.#end ??= { error };
+    throw error;
+  }
+
+  /** In place of `arrayBuffer` or `bytes`. Undefined if the body has to be collected from the stream. */
+  #readAll(response: Response, name: string): Promise<ArrayBuffer | Uint8Array> | undefined {
+    const reading = name === "arrayBuffer" || name === "bytes" ? this.#rest?.readAll?.() : undefined;
+    if (!reading) return undefined;
+    // That makes it used and locked, as the browser's method does.
+    response.body
+      ?.getReader()
+      .cancel()
+      .catch(() => undefined);
+    const read = reading.then(
+      (bytes) => (name === "bytes" ? bytes : bytes.buffer),
+      (cause) => this.#fail(cause),
+    );
+    return abortable(read, this.request.signal);
   }
 
   /** A page that reads into buffers of its own gets the bytes without a further allocation. */
@@ -199,10 +225,14 @@ export class Download {
     const native = (name: string, self: Response) => Reflect.get(Response.prototype, name).call(self);
     // Browsers replace the error of a constructed body with a TypeError of their own.
     const ownError = (error: unknown) => Promise.reject(this.#end?.error ?? error);
+    const read = (name: string, self: Response) => {
+      if (self.bodyUsed || self.body?.locked) return native(name, self);
+      if (signal.aborted) return Promise.reject(abortReason(signal));
+      return this.#readAll(self, name) ?? native(name, self).catch(ownError);
+    };
     const reader = (name: string) =>
       function (this: Response) {
-        if (this.bodyUsed || this.body?.locked) return native(name, this);
-        return signal.aborted ? Promise.reject(abortReason(signal)) : native(name, this).catch(ownError);
+        return read(name, this);
       };
     const members = {
       ...{ url, type, redirected, headers },

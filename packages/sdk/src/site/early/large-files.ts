@@ -9,7 +9,7 @@ import type { LargeFileReply, Named } from "../service-worker/messages.ts";
 import { callServiceWorker } from "../service-worker-call.ts";
 
 /** A Service Worker that is busy or has died does not reply. */
-const REPLY_TIMEOUT_MS = second / 10;
+const REPLY_TIMEOUT_MS = second / 4;
 
 /** The files that the tag of `rivulet-early.js` names. That script leaves all other requests and elements alone. */
 export class LargeFiles {
@@ -35,11 +35,11 @@ export class LargeFiles {
     return this.#names.some((name) => (name.endsWith("/") ? path?.startsWith(name) : path === name));
   }
 
-  /** Tells `rivulet.js` and the Service Worker of a download that begins. Undefined if no Service Worker replies. */
-  async announce(url: string): Promise<LargeFileReply | undefined> {
-    reportLargeLoad(url, false);
+  /** What the Service Worker knows of a file; undefined if none replies. `version`: that of the page's response. */
+  async ask(url: string, version?: string): Promise<LargeFileReply | undefined> {
     const worker = ownServiceWorker();
-    return worker && callServiceWorker(worker, { rivulet: "large", url, ...this.named }, REPLY_TIMEOUT_MS);
+    const message = { rivulet: "large", url, version, ...this.named } as const;
+    return worker && callServiceWorker(worker, message, REPLY_TIMEOUT_MS);
   }
 }
 
@@ -52,7 +52,7 @@ export function ownServiceWorker(): ServiceWorker | undefined {
 /** Has the console say why a large file stays with the origin. */
 export function noteBypass(url: string, bypass: Bypass): void {
   pageNotes().bypassed ??= { url, bypass };
-  reportLargeLoad(url, false);
+  reportLargeLoad(url);
 }
 
 /** Without the query, which may be a version. */

@@ -10,7 +10,7 @@ export const EARLY_SCRIPT: unique symbol = Symbol.for(`${SHARED}early`);
 /** A tab whose engine runs. */
 export interface LeadingTab {
   readonly tab: Pick<LeaderTab, "engine" | "report">;
-  readonly worker: Pick<ServiceWorkerClient, "isControlled" | "cached">;
+  readonly worker: Pick<ServiceWorkerClient, "isControlled" | "cached" | "downloaded">;
   /** The size limit of the store. */
   readonly storeBytes: number;
 }

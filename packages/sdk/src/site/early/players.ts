@@ -17,7 +17,7 @@ const MAX_WAIT_MS = second;
 export function playerStarter(files: LargeFiles, worker: string): Required<EarlyScript>["awaitPlayer"] {
   let controlled: Promise<void> | undefined;
   const start = async (player: HTMLMediaElement, url: string, hasPeers: boolean) => {
-    reportLargeLoad(url, false);
+    reportLargeLoad(url);
     if (hasPeers) {
       controlled ??= startServiceWorker(new URL(worker, pageUrl()).href);
       await within(MAX_WAIT_MS, controlled);

@@ -61,7 +61,7 @@ class Transfer {
   async run(): Promise<void> {
     const download = this.#download;
     const { head, request } = download;
-    const { tab, worker } = this.#leading;
+    const { tab } = this.#leading;
     const listed = this.#listed;
     // A compressed response does not tell its length, which leaves its date.
     const mayBeListed =
@@ -76,7 +76,16 @@ class Transfer {
     const isFromCdn = head.type === "cors" && download.bytesPerSecond < MAX_BYTES_PER_SECOND;
     if (isFromCdn && head.headers.has("content-length")) this.#count(tab);
     if (isWrong || !mayBeListed) noteBypass(request.url, "differs");
-    else if (hasMatched && position === listed.sizeBytes) worker.cached(this.#name, false);
+    else if (hasMatched && position === listed.sizeBytes) this.#reportComplete();
+  }
+
+  /** A response that was this fast may come from the HTTP cache, which does not say how old it is. */
+  #reportComplete(): void {
+    const { head, saidAt, bytesPerSecond } = this.#download;
+    const { worker } = this.#leading;
+    worker.cached(this.#name, false);
+    if (bytesPerSecond < MAX_BYTES_PER_SECOND)
+      worker.downloaded(this.#name, { headers: [...head.headers], saidAt });
   }
 
   /** Settles when the engine continues the download, or never will. */
@@ -186,16 +195,17 @@ class Transfer {
     const { sizeBytes } = this.#listed;
     const unverified = concatBytes([this.#verifier.unverified, copy?.take() ?? new Uint8Array()]);
     let hasTriedEngine = false;
+    let isListed = false;
     const body = resumableBody({
       first: { read: async () => undefined, cancel: () => undefined },
       range: { start: receivedBytes, end: sizeBytes },
       signal: request.signal,
+      onEnd: (isComplete) => isComplete && isListed && this.#reportComplete(),
       next: async (start) => {
-        const isFirst = !hasTriedEngine;
+        const rest = hasTriedEngine ? undefined : await this.#fromEngine(unverified).catch(() => undefined);
         hasTriedEngine = true;
-        return (
-          (isFirst && (await this.#fromEngine(unverified).catch(() => undefined))) || this.#fromOrigin(start)
-        );
+        isListed = rest !== undefined;
+        return rest ?? this.#fromOrigin(start);
       },
     });
     download.continueWith(bodyPartOf({ body }));

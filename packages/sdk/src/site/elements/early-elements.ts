@@ -28,8 +28,7 @@ export function earlyElements(visit?: TagVisit): ElementServer {
       const starting =
         visit?.waiting && !visit.elements ? awaitPlayer(element, () => visit.hasPeers(timeoutAt)) : undefined;
       if (starting) void starting.then(() => isOver || leaveToBrowser(element, baseURI));
-      else if (!visit || visit.elements || (visit.waiting && element.matches("img:not([loading=lazy]),link")))
-        serve();
+      else if (!visit || visit.elements || (visit.waiting && isLoadedAtOnce(element, visit))) serve();
       else Promise.all([visit.settled(timeoutAt), visit.ipfs?.catch(() => undefined)]).then(serve, serve);
       return {
         onAttributeChange: (attribute) => serving?.onAttributeChange(attribute),
@@ -49,6 +48,12 @@ export function earlyElements(visit?: TagVisit): ElementServer {
       visit?.elements?.onEvent(event);
     },
   };
+}
+
+/** On a return, the Service Worker can give a lazy image of the page's own host to the browser, from the store or from peers. */
+function isLoadedAtOnce(element: HTMLElement, { controller }: TagVisit): boolean {
+  const isServed = controller && element.matches('img:not([data-rivulet*="//"])');
+  return isServed || element.matches("img:not([loading=lazy]),link");
 }
 
 /** A player with a large file waits only for the Service Worker, which starts in a fraction of the engine's time. */

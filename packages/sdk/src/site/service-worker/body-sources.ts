@@ -6,10 +6,11 @@ import type { Match } from "../../client/validation/response-match.ts";
 import { compressionOf, probeCompression } from "../../platform/origin/compression.ts";
 import type { Compression } from "../../platform/origin/port.ts";
 import { contentEncoding, isCompressed as mayBeCompressed } from "../../platform/origin/responses.ts";
-import { gapEnd, type NetworkPart, networkPart, seemsStored, storedPart } from "./body-parts.ts";
 import type { LeaderSource, LeaderSourceParts } from "./leader-source.ts";
 import { fetchNetwork } from "./network.ts";
 import type { NetworkLoads } from "./network-loads.ts";
+import { type NetworkPart, networkPart } from "./network-part.ts";
+import { gapEnd, type StoredPart, seemsStored, storedPart } from "./stored-part.ts";
 import type { Validation } from "./validation.ts";
 
 /** A rest of this share of a file is taken to be smaller than the compressed file, where the origin states no size. */
@@ -51,7 +52,7 @@ export class BodySources {
     return (await seemsStored(this.#parts.listed, range)) || this.#leader.hasAll(range);
   }
 
-  async fromStoreOrLeader(range: ByteRange): Promise<BodyPart | undefined> {
+  async fromStoreOrLeader(range: ByteRange): Promise<StoredPart | BodyPart | undefined> {
     const { listed, leaders } = this.#parts;
     const onUsed = (used: ByteRange) =>
       leaders.used(listed.manifest, { url: listed.listedUrl, ...used, from: "store" });

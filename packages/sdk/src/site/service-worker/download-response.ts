@@ -4,12 +4,12 @@ import { type BodyPart, bodyPartOf } from "../../bodies/resumable-body.ts";
 import type { ByteRange } from "../../client/response.ts";
 import { canBeMatched } from "../../client/validation/response-match.ts";
 import { resultWithin, sleep, within } from "../../platform/timers.ts";
-import { seemsStored } from "./body-parts.ts";
 import { isSavedByBrowsers } from "./download-headers.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { LeaderSource } from "./leader-source.ts";
 import type { DownloadLink } from "./messages.ts";
 import { Responder, type ResponderParts } from "./responder.ts";
+import { seemsStored } from "./stored-part.ts";
 import { Validation } from "./validation.ts";
 
 /** A Service Worker that the click has woken learns within this time which page leads. */

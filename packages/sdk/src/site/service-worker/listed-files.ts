@@ -102,6 +102,11 @@ export class KnownManifests {
     return Boolean(this.#known.get(manifest)?.rules?.mirrors.length);
   }
 
+  /** The Merkle roots of all listed files. */
+  get roots(): Uint8Array[] {
+    return [...this.#known.values()].flatMap(({ entries }) => entries.map(([, , , , root]) => root));
+  }
+
   /** The URLs of the manifests that have parts. */
   get split(): string[] {
     return [...this.#known].flatMap(([manifest, { isSplit }]) => (isSplit ? manifest : []));

@@ -2,11 +2,11 @@ import { second } from "../../base/time.ts";
 import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { rangeNeedsPreflight } from "../../platform/origin/range-preflight.ts";
 import { isCrossOrigin } from "../../platform/urls.ts";
-import { isAllStored } from "./body-parts.ts";
 import { LeaderSource } from "./leader-source.ts";
 import type { Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { mayExpire } from "./player-body.ts";
+import { isAllStored } from "./stored-part.ts";
 import type { OriginHeads } from "./validation.ts";
 
 /** A page's engine has started by then, and knows better. */

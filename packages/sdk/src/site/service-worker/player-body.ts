@@ -3,11 +3,12 @@ import { second } from "../../base/time.ts";
 import { type BodyPart, resumableBody } from "../../bodies/resumable-body.ts";
 import type { ByteRange } from "../../client/response.ts";
 import { sleep } from "../../platform/timers.ts";
-import { type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
 import { CHECK_PEERS_EVERY_MS, LeaderSource, type LeaderSourceParts } from "./leader-source.ts";
 import { fetchForPlayer } from "./network.ts";
 import type { NetworkLoads } from "./network-loads.ts";
+import { type NetworkPart, networkPart } from "./network-part.ts";
 import { ReadAhead } from "./read-ahead.ts";
+import { storedPart } from "./stored-part.ts";
 import type { Validation } from "./validation.ts";
 
 /** Enough for a first frame, at startup or after a seek. The origin sends that sooner than peers. */

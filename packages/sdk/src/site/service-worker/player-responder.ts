@@ -2,11 +2,11 @@ import { isTransientStatus } from "../../base/http.ts";
 import type { ByteRange } from "../../client/response.ts";
 import { headersOf, mayBeStale } from "../../client/validation/confirmation.ts";
 import { parseContentRange } from "../../platform/origin/responses.ts";
-import { isStored } from "./body-parts.ts";
 import { LeaderSource } from "./leader-source.ts";
 import { fetchForPlayer } from "./network.ts";
 import { BEGINNING_BYTES, type FirstResponse, PlayerBody } from "./player-body.ts";
 import { type PageResponse, type ResponderParts, syntheticResponse } from "./responder.ts";
+import { isStored } from "./stored-part.ts";
 import { Validation } from "./validation.ts";
 
 /**
@@ -84,6 +84,7 @@ export class PlayerResponder {
     const ended = keepAlive.begin();
     const body = this.#body.open(first, (isOther) => {
       ended();
+      this.#parts.onBodyEnd?.();
       if (isOther) heads.record(listed, headers, { isListed: false, isCached: false });
     });
     return syntheticResponse(body, headers, this.#parts);

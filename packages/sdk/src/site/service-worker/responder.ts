@@ -11,13 +11,15 @@ import { LARGE_FILE_BYTES } from "../../platform/origin/http-cache.ts";
 import { isPrivate } from "../../platform/origin/personal.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
 import { resultWithin, within } from "../../platform/timers.ts";
-import { isStored } from "./body-parts.ts";
 import { BodySources, type BodySourcesParts } from "./body-sources.ts";
 import { copiedBody } from "./copied-body.ts";
+import { versionOf } from "./file-version.ts";
+import type { Handover } from "./handovers.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { CHECK_PEERS_EVERY_MS, LeaderSource } from "./leader-source.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
+import { isStored, type StoredPart } from "./stored-part.ts";
 import { type OriginHeads, Validation } from "./validation.ts";
 
 /** An origin that takes longer for the probe is not waited for before peers are tried. */
@@ -38,12 +40,16 @@ export interface ResponderParts extends BodySourcesParts {
   readonly isPlayer: boolean;
   /** The browser can resume a download of its own, so a response is not made synthetic just to seed it. */
   readonly isDownload?: boolean;
+  /** A synthetic response's body has ended, which may have completed the file in the store. */
+  readonly onBodyEnd?: () => void;
 }
 
 export interface PageResponse {
   readonly response: Response;
   /** True when the Service Worker constructed the response, false when it is the network's own. */
   readonly isSynthetic: boolean;
+  /** Set if its body is one record of the store. */
+  readonly handover?: Handover;
 }
 
 /**
@@ -250,19 +256,30 @@ export class Responder {
   }
 
   /** A response that begins with `first`, and has the headers that the origin sent. */
-  #synthesise(first: BodyPart, originHeaders: Headers, onEnd?: () => void): PageResponse {
+  #synthesise(first: StoredPart | BodyPart, originHeaders: Headers, onEnd?: () => void): PageResponse {
     const { end } = this.#range;
     const ended = this.#parts.keepAlive.begin();
+    const stop = new AbortController();
+    const stored = "whole" in first ? first : undefined;
+    const file = stored?.whole;
     const body = resumableBody({
       first,
       range: this.#range,
+      signal: stop.signal,
       next: (position) => this.#sources.next({ start: position, end }),
       onEnd: () => {
         ended();
         onEnd?.();
+        if (!file) this.#parts.onBodyEnd?.();
       },
     });
-    return syntheticResponse(body, originHeaders, this.#parts);
+    const served = syntheticResponse(body, originHeaders, this.#parts);
+    if (!file || served.response.status !== 200) return served;
+    const taken = () => {
+      stored.skip();
+      stop.abort();
+    };
+    return { ...served, handover: { file, version: versionOf(served.response.headers), taken } };
   }
 }
 

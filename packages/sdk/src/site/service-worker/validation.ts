@@ -219,9 +219,10 @@ export class OriginHeads {
   record(
     { url, root }: ListedFile,
     headers: Headers,
-    state: Pick<OriginHead, "isListed" | "isCached" | "isConfirmed" | "wasSent">,
+    state: Pick<OriginHead, "isListed" | "isCached" | "isConfirmed" | "wasSent"> &
+      Partial<Pick<OriginHead, "saidAt">>,
   ): void {
     const kept = [...headers].filter(([name]) => !RESPONSE_HEADERS.has(name));
-    this.records.set(url, { root, ...state, headers: kept, saidAt: Date.now() });
+    this.records.set(url, { root, saidAt: Date.now(), ...state, headers: kept });
   }
 }

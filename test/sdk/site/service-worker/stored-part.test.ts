@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { MIB, toHex } from "#sdk/base/bytes.ts";
 import { hashOf } from "#sdk/bodies/piece-verifier.ts";
 import type { ByteRange } from "#sdk/client/response.ts";
-import { gapEnd, isAllStored, storedPart } from "#sdk/site/service-worker/body-parts.ts";
+import { gapEnd, isAllStored, storedPart } from "#sdk/site/service-worker/stored-part.ts";
 import { PIECE_BYTES, settled, sha256 } from "../../../support/client/sample.ts";
 import { bytesOfResponse } from "../../../support/site/relay.ts";
 import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BodyPart } from "#sdk/bodies/resumable-body.ts";
-import { networkPart } from "#sdk/site/service-worker/body-parts.ts";
+import { networkPart } from "#sdk/site/service-worker/network-part.ts";
 import { PIECE_BYTES } from "../../../support/client/sample.ts";
 import { bodyOfChunks, bytesOfResponse } from "../../../support/site/relay.ts";
 import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
