@@ -3,6 +3,7 @@ import { RivuletError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
 import { badOption } from "../platform/option-rules.ts";
 import { type Command, describeOptions, onlyOne } from "./command.ts";
+import { removeAbandonedDrafts } from "./drafts.ts";
 import { FileChanges } from "./file-changes.ts";
 import { printLines } from "./output.ts";
 import { unwritable } from "./output-file.ts";
@@ -23,6 +24,7 @@ ${describeOptions({})}
     if (!folder) throw badOption("Missing folder: rivulet copy DIR, such as rivulet copy public.");
     const scripts = await readScripts(ANY_SCRIPT);
     await createFolder(folder);
+    await removeAbandonedDrafts(folder);
     const written = await FileChanges.apply((changes) => writeScripts(changes, folder, scripts));
     const all = `${scripts.size} scripts of Rivulet ${VERSION}`;
     const copied = `Copied ${written < scripts.size ? `${written} of the ` : ""}${all} to ${folder}`;

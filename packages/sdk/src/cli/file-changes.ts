@@ -1,9 +1,10 @@
-import { createHash, randomBytes } from "node:crypto";
+import { createHash } from "node:crypto";
 import { rmSync } from "node:fs";
 import { mkdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import zlib from "node:zlib";
+import { draftFor } from "./drafts.ts";
 import { unwritable, writeDraft } from "./output-file.ts";
 import { beforeSignal } from "./signals.ts";
 
@@ -92,7 +93,7 @@ export class FileChanges {
   }
 
   async #draft(location: string, bytes: Buffer): Promise<void> {
-    const draft = join(dirname(location), `.rivulet-${randomBytes(8).toString("hex")}.tmp`);
+    const draft = draftFor(location);
     try {
       const old = await stat(location).catch(() => undefined);
       if (old && !old.isFile()) throw new Error(`${basename(location)} is not a regular file`);

@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from "node:crypto";
+import { createHash } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
@@ -7,6 +7,7 @@ import { VERSION } from "../base/version.ts";
 import { HASH_BYTES } from "../content/limits.ts";
 import type { ListedFile } from "../platform/node/listed-file.ts";
 import { isWithin, realLocation } from "../platform/node/paths.ts";
+import { draftFor, removeAbandonedDrafts } from "./drafts.ts";
 
 /** File systems take their timestamps from a clock that ticks every 1 to 16 ms, or round them to one or two seconds. */
 const FINE_TICK_MS = 20;
@@ -43,7 +44,9 @@ export class HashCache {
   static async open(root: string): Promise<HashCache> {
     const file = cacheFileOf(root);
     const cache = new HashCache(root, file);
-    const bytes = file === undefined ? undefined : await readFile(file).catch(() => undefined);
+    if (file === undefined) return cache;
+    await removeAbandonedDrafts(dirname(file));
+    const bytes = await readFile(file).catch(() => undefined);
     const body = bytes?.subarray(HASH_BYTES);
     if (!body || !bytes?.subarray(0, HASH_BYTES).equals(cache.#checksum([body]))) return cache;
     const linesStart = 4 + body.readUInt32LE() * STAMP_BYTES;
@@ -91,7 +94,7 @@ export class HashCache {
     const file = this.#file;
     if (file === undefined || this.#isSaved) return;
     this.#isSaved = true;
-    const draft = `${file}.${randomBytes(8).toString("hex")}`;
+    const draft = draftFor(file);
     try {
       await mkdir(dirname(file), { recursive: true, mode: 0o700 });
       const count = Buffer.alloc(4);

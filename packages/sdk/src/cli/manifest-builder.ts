@@ -16,6 +16,7 @@ import type { ListedFile } from "../platform/node/listed-file.ts";
 import { parseInclusion } from "../platform/node/published-names.ts";
 import type { Terminal } from "./command.ts";
 import { hashDecoded, withDecodedFiles } from "./decoded-files.ts";
+import { isDraft } from "./drafts.ts";
 import { hashResource } from "./file-hashes.ts";
 import type { HashCache } from "./hash-cache.ts";
 import { deniedAmong } from "./htaccess/access-rules.ts";
@@ -163,10 +164,17 @@ function inlineRoutes(rows: SiteRoutes["rows"]): unknown {
 }
 
 export async function listFolder(
-  options: PublishedFolder & Omit<Parameters<typeof listFiles>[0], "include">,
+  options: PublishedFolder & Omit<Parameters<typeof listFiles>[0], "include" | "skip">,
 ) {
   const include = parseInclusion(options.include ?? []);
-  return { ...(await listFiles({ ...options, include, pace: new DiskPace() })), include };
+  /** As `ListedFile.name`. No glob lists them. */
+  const drafts: string[] = [];
+  const skip = (name: string): boolean => {
+    if (!isDraft(name)) return false;
+    drafts.push(name);
+    return true;
+  };
+  return { ...(await listFiles({ ...options, include, skip, pace: new DiskPace() })), include, drafts };
 }
 
 async function listPublished({ omitIdentity, uploads, paths, ...options }: BuildOptions) {

@@ -4,6 +4,7 @@ import { forEachConcurrently } from "../base/concurrency.ts";
 import { minute } from "../base/time.ts";
 import { parseManifest } from "../content/manifest.ts";
 import { PARTS_FOLDER, parseParts, partPath } from "../content/manifest-parts.ts";
+import { removeAbandonedDrafts } from "./drafts.ts";
 import { FileChanges, precompressedNames } from "./file-changes.ts";
 import type { BuiltManifest } from "./manifest-builder.ts";
 import { unwritable } from "./output-file.ts";
@@ -29,6 +30,7 @@ export async function saveManifest(
   const parts = [...built.parts, ...built.routeParts];
   const folder = dirname(location);
   const previous = await partIdsOf(location);
+  await removeAbandonedDrafts(join(folder, PARTS_FOLDER));
   if (parts.length > 0)
     await mkdir(join(folder, PARTS_FOLDER), { recursive: true }).catch((cause: Error) => {
       throw unwritable(join(folder, PARTS_FOLDER), cause);
@@ -52,6 +54,7 @@ export async function saveManifest(
 /** Deletes a manifest, and the parts that no other manifest names. */
 export async function removeManifest(location: string): Promise<void> {
   await FileChanges.apply(async (changes) => changes.delete(location));
+  await removeAbandonedDrafts(join(dirname(location), PARTS_FOLDER));
   await removeOldParts(dirname(location), new Set(), undefined).catch(() => undefined);
 }
 

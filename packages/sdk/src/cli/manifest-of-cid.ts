@@ -6,7 +6,7 @@ import { checkGateways, Gateways } from "../ipfs/gateways.ts";
 import { manifestOf } from "../ipfs/listing.ts";
 import { sha256 } from "../platform/node/sha256.ts";
 import type { Terminal } from "./command.ts";
-import { outputLocation, writeAtomically } from "./output-file.ts";
+import { setUpOutput, writeAtomically } from "./output-file.ts";
 
 interface CidOptions {
   readonly cid: string;
@@ -23,7 +23,7 @@ export async function writeManifestOfCid(
   const problem = ({ message }: Error): void => void terminal.stderr.write(`${message}\n`);
   const urls = checkGateways(gateways, "--gateway");
   const blocks = new Blocks(new Gateways({ urls, fetch, hasher: sha256, problem }));
-  const output = out === undefined ? undefined : await outputLocation(out);
+  const output = out === undefined ? undefined : await setUpOutput(out);
   const text = formatManifest(
     await manifestOf(address, { load: (one) => blocks.node(one), hasher: sha256, problem }),
   );

@@ -12,7 +12,7 @@ import { HashCache } from "./hash-cache.ts";
 import { buildManifest } from "./manifest-builder.ts";
 import { manifestLocations, saveManifest } from "./manifest-files.ts";
 import { omissions } from "./manifest-report.ts";
-import { outputLocation } from "./output-file.ts";
+import { setUpOutput } from "./output-file.ts";
 import { watchUploads } from "./uploads/watch-uploads.ts";
 import { DEFAULT_SEGMENT_LIMITS } from "./watch/segment-folder.ts";
 import { runWatch } from "./watch/watch.ts";
@@ -94,7 +94,7 @@ they come from the origin. A restart resumes the stream of the existing manifest
     const root = await resolveFolder(directory);
     // Checked now, because hashing may take hours.
     const target = out ?? (isWatching ? join(directory, "rivulet.json") : undefined);
-    const output = target === undefined ? undefined : await outputLocation(target);
+    const output = target === undefined ? undefined : await setUpOutput(target);
     const options = {
       ...folder,
       omit: output === undefined ? undefined : manifestLocations(output),

@@ -3,12 +3,14 @@ import { open, realpath, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { RivuletError } from "../base/errors.ts";
 import { badOption } from "../platform/option-rules.ts";
+import { draftFor, removeAbandonedDrafts } from "./drafts.ts";
 
 /**
- * Checks that a file can be written, and returns its absolute name with symbolic links resolved.
+ * Checks that a file can be written, and deletes the drafts that killed runs left beside it. Returns its absolute name
+ * with symbolic links resolved.
  * @throws RivuletError `bad-option` when its folder is missing, or when the name is that of something else.
  */
-export async function outputLocation(file: string): Promise<string> {
+export async function setUpOutput(file: string): Promise<string> {
   const folder = await realpath(dirname(file)).catch((cause: unknown) => {
     const message = `The output folder "${dirname(file)}" does not exist; create it first.`;
     throw new RivuletError("bad-option", message, { cause });
@@ -17,12 +19,13 @@ export async function outputLocation(file: string): Promise<string> {
   const stats = await stat(target).catch(() => undefined);
   // Renaming would replace a device such as /dev/null.
   if (stats && !stats.isFile()) throw badOption(`"${file}" is not a regular file.`);
+  await removeAbandonedDrafts(dirname(target));
   return target;
 }
 
 /** Replaces a file completely or not at all, because a web server may be sending it at this moment. */
 export async function writeAtomically(location: string, text: string): Promise<void> {
-  const draft = join(dirname(location), `.${basename(location)}.${process.pid}.tmp`);
+  const draft = draftFor(location);
   try {
     await writeDraft(draft, text);
     await rename(draft, location);

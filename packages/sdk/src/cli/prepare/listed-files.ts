@@ -1,3 +1,4 @@
+import { dirname, join } from "node:path";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { deniedAmong } from "../htaccess/access-rules.ts";
 import { listFolder, type PublishedFolder } from "../manifest-builder.ts";
@@ -17,11 +18,13 @@ export interface SiteListing {
   readonly listed: readonly ListedFile[];
   readonly unnamed: readonly ListedFile[];
   readonly denied: readonly ListedFile[];
+  /** The folders that may have drafts of other runs. */
+  readonly draftFolders: ReadonlySet<string>;
 }
 
 /** Decides which files the manifest lists. No tag may name the others either. */
 export async function listSite(options: ListOptions): Promise<SiteListing> {
-  const { files, consulted, include } = await listFolder({ ...options, consult: isSource });
+  const { files, consulted, include, drafts } = await listFolder({ ...options, consult: isSource });
   const all = [...files, ...consulted];
   const [denied, excluded] = [deniedAmong(all, options), new Set(consulted)];
   const allowed = files.filter((file) => !denied.has(file));
@@ -33,10 +36,15 @@ export async function listSite(options: ListOptions): Promise<SiteListing> {
         isExcluded: (file) => excluded.has(file),
         isDenied: (file) => denied.has(file),
       });
+  const locationOf = (name: string): string => join(options.directory, name);
+  // A symlink may lead into a folder that is not listed.
+  const targets = files.filter(({ name, location }) => location !== locationOf(name));
+  const locations = [...drafts.map(locationOf), ...targets.map(({ location }) => location)];
   return {
     files,
     listed: allowed.filter((file) => published.has(file)),
     unnamed: allowed.filter((file) => !published.has(file)),
     denied: files.filter((file) => denied.has(file)),
+    draftFolders: new Set(locations.map(dirname)),
   };
 }

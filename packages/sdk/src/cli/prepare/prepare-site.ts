@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { type ListedFile, unreadable } from "../../platform/node/listed-file.ts";
+import { removeAbandonedDrafts } from "../drafts.ts";
 import { FileChanges } from "../file-changes.ts";
 import { HtmlPage } from "./html-page.ts";
 import { LargeFiles } from "./large-files.ts";
@@ -49,6 +50,8 @@ export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
     base: options.root,
     listsUnnamed: options.listsUnnamed || options.isRemoving,
   });
+  const originals = join(directory, ORIGINALS_FOLDER);
+  for (const folder of [...listing.draftFolders, originals]) await removeAbandonedDrafts(folder);
   const listed = new Set(listing.listed.map(({ path }) => path));
   const files = new Map(listing.files.map((file) => [file.path, file]));
   const pageFiles = pagesAmong(listing.files, directory);
@@ -70,27 +73,24 @@ export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
     sizes: new Map(markable.map(({ path, sizeBytes }) => [path, sizeBytes])),
   };
 
-  return FileChanges.apply(
-    async (changes) => {
-      const changedScripts = await writeScripts(changes, directory, scripts);
-      const pages: PreparedSite["pages"][number][] = [];
-      const precaches = new Precaches();
-      let done = 0;
-      await forEachConcurrently(pageFiles, PAGES_AT_ONCE, async (file, index) => {
-        const page = surveyed.get(file.path) ?? (await readPage(file));
-        const prepared = (options.isRemoving ? restorePage : preparePage)(page, file.path, setup);
-        const bytes = page.bytes();
-        const isChanged = await changes.write(file.location, bytes);
-        if (isChanged) precaches.addPage(page.source, bytes);
-        pages[index] = { ...prepared, name: file.name, isChanged };
-        options.onPage?.(++done, pageFiles.length);
-      });
-      const precacheNotes = await precaches.update(listing.files, ownWorkers, changes);
-      const unshared = new Set(pages.flatMap(({ hosts }) => hosts?.unshared ?? []));
-      return { listing, root, mirrors, unshared, precacheNotes, changedScripts, pages };
-    },
-    join(directory, ORIGINALS_FOLDER),
-  );
+  return FileChanges.apply(async (changes) => {
+    const changedScripts = await writeScripts(changes, directory, scripts);
+    const pages: PreparedSite["pages"][number][] = [];
+    const precaches = new Precaches();
+    let done = 0;
+    await forEachConcurrently(pageFiles, PAGES_AT_ONCE, async (file, index) => {
+      const page = surveyed.get(file.path) ?? (await readPage(file));
+      const prepared = (options.isRemoving ? restorePage : preparePage)(page, file.path, setup);
+      const bytes = page.bytes();
+      const isChanged = await changes.write(file.location, bytes);
+      if (isChanged) precaches.addPage(page.source, bytes);
+      pages[index] = { ...prepared, name: file.name, isChanged };
+      options.onPage?.(++done, pageFiles.length);
+    });
+    const precacheNotes = await precaches.update(listing.files, ownWorkers, changes);
+    const unshared = new Set(pages.flatMap(({ hosts }) => hosts?.unshared ?? []));
+    return { listing, root, mirrors, unshared, precacheNotes, changedScripts, pages };
+  }, originals);
 }
 
 function isPage(name: string): boolean {

@@ -11,7 +11,7 @@ import { isVanished, resolveFolder } from "../../platform/node/list-files.ts";
 import { sleep, within } from "../../platform/timers.ts";
 import type { Terminal } from "../command.ts";
 import type { PublishedFolder } from "../manifest-builder.ts";
-import { outputLocation } from "../output-file.ts";
+import { setUpOutput } from "../output-file.ts";
 import { stopOnSignal } from "../signals.ts";
 import { isPlaylist } from "./playlists.ts";
 import { SegmentFolder } from "./segment-folder.ts";
@@ -30,7 +30,7 @@ interface WatchOptions extends PublishedFolder {
 export async function runWatch(options: WatchOptions, { stderr }: Terminal): Promise<void> {
   const { base, keep } = options;
   const directory = await resolveFolder(options.directory);
-  const output = await outputLocation(options.out ?? join(directory, "rivulet.json"));
+  const output = await setUpOutput(options.out ?? join(directory, "rivulet.json"));
   const print = (sentence: string) => void stderr.write(`${sentence}\n`);
   const earlier = await readEarlierManifest(output, print);
   const manifest = new LiveListing({ base, continued: earlier, randomBytes });

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../base/attempt.ts";
 import { RivuletError } from "../../base/errors.ts";
+import { isOtherProcess } from "../../platform/node/processes.ts";
 import { isSafePath } from "../format/file-list.ts";
 import type { FileStream, SharedFile } from "../format/file-stream.ts";
 import { storedFiles } from "../transfer/share-manifest.ts";
@@ -85,7 +86,7 @@ export class SavedProgress {
         error.code === "EACCES" ? undefined : "",
       );
       holder = text === undefined ? "of another user" : Number(text);
-      if (typeof holder === "string" || isAlive(holder)) break;
+      if (typeof holder === "string" || isOtherProcess(holder)) break;
       // A new lock file is empty until its process has written its id.
       if (holder === 0 && tries < LOCK_ATTEMPTS - 2) await sleep(LOCK_PAUSE_MS);
       else await rm(file, { force: true });
@@ -186,16 +187,6 @@ function parsePaths(value: unknown): Readonly<Record<number, string>> {
 function parsePath(line: string): string[] {
   const path: unknown = attempt(() => JSON.parse(line));
   return typeof path === "string" && isSafePath(path) ? [path] : [];
-}
-
-function isAlive(pid: number): boolean {
-  if (!Number.isInteger(pid) || pid <= 0 || pid === process.pid) return false;
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EPERM";
-  }
 }
 
 interface EarlierParts {
