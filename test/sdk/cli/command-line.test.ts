@@ -86,10 +86,7 @@ test("--out writes the complete manifest, does not list it the next time, and le
       "--no-cache",
     ]);
     assert.deepEqual([status, stdout], [0, ""], stderr);
-    assert.match(
-      stderr,
-      /^Hashing 2 file\(s\), 2 B\.\n2 file\(s\), 2 B, 2 piece\(s\): manifest of .* in .*rivulet\.json\.\n$/,
-    );
+    assert.match(stderr, /^2 file\(s\), 2 B, 2 piece\(s\): manifest of .* in .*rivulet\.json\.\n$/);
     runs.push(readFileSync(out, "utf8"));
   }
   assert.equal(runs[0], runs[1]);

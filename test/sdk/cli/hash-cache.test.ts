@@ -25,7 +25,7 @@ async function hashedIn(folder: string, ...more: string[]): Promise<number> {
   await setTimeout(30);
   const { stdout, stderr } = await runCli(["manifest", folder, ...more]);
   assert.equal(stdout, (await buildManifest({ directory: folder })).text);
-  return Number(/^Hashing (\d+) file/.exec(stderr)?.[1] ?? 0);
+  return Number.parseInt(stderr, 10) - Number(/(\d+) unchanged file/.exec(stderr)?.[1] ?? 0);
 }
 
 test("a later run hashes only what changed, even with the same size and mtime", async (t) => {
@@ -49,6 +49,20 @@ test("a later run hashes only what changed, even with the same size and mtime", 
   write("b.txt", "new");
   assert.equal(await hashedIn(folder), 1);
   assert.deepEqual(filesIn(folder), ["b.txt", "b/é.txt", "c.txt"]);
+});
+
+test("a run that fails keeps its new hashes, and those that it found in the cache", async (t) => {
+  setVariable(t, "XDG_CACHE_HOME", plant(t));
+  const directory = realpathSync(plant(t, FILES));
+  await hashedIn(directory);
+  writeFileSync(join(directory, "b.bin"), "b");
+  const onPlan = (): void => writeFileSync(join(directory, "b.bin"), "changed");
+  // An empty file is not read, so the other's failure cannot abort it.
+  writeFileSync(join(directory, "a.bin"), "");
+  await setTimeout(30);
+  const cache = await HashCache.open(directory);
+  await assert.rejects(buildManifest({ directory, cache, onPlan }), /changed while it was read/);
+  assert.equal(await hashedIn(directory), 1);
 });
 
 test("a damaged cache and that of another folder are ignored", async (t) => {

@@ -12,13 +12,23 @@ function recorded(isTTY: boolean) {
   return { stream, text: () => text };
 }
 
-test("a log gets one plain line", async () => {
+test("a log gets a line every 10 s until the end, and so none from a short run", async (context) => {
+  context.mock.timers.enable({ apis: ["setInterval"] });
+  context.mock.method(performance, "now", () => 0);
   const { stream, text } = recorded(false);
-  const progress = startProgress(stream, { files: 3, totalBytes: 2048 });
-  progress.advance(2048);
+  const progress = startProgress(stream, { files: 3, totalBytes: 4096 });
+  const textAfter = async (ms: number): Promise<string> => {
+    context.mock.timers.tick(ms);
+    await new Promise(setImmediate);
+    return text();
+  };
+  progress.advance(1024);
+  assert.equal(await textAfter(9999), "");
+  const line = "Hashing 3 file(s): 1.02 kB of 4.10 kB | 4.10 kB/s | 1 s left\n";
+  assert.equal(await textAfter(1), line);
+  assert.equal(await textAfter(10_000), line + line);
   progress.stop();
-  await new Promise(setImmediate);
-  assert.equal(text(), "Hashing 3 file(s), 2.05 kB.\n");
+  assert.equal(await textAfter(10_000), line + line);
 });
 
 test("a terminal gets a bar with bytes, rate and remaining time, which is removed in the end", async (context) => {
@@ -27,9 +37,12 @@ test("a terminal gets a bar with bytes, rate and remaining time, which is remove
     process.env = env;
   });
   process.env = { ...env, TERM: "xterm", CI: "" };
+  context.mock.timers.enable({ apis: ["setInterval"] });
+  context.mock.method(performance, "now", () => 0);
   const { stream, text } = recorded(true);
   const progress = startProgress(stream, { files: 1, totalBytes: 4096 });
   progress.advance(1024);
+  context.mock.timers.tick(250);
   progress.stop();
   progress.stop();
   await new Promise(setImmediate);

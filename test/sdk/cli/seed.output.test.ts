@@ -44,10 +44,9 @@ test("without --json, events are sentences, and Ctrl-C gives exit code 130", asy
   await seeder.said(/Seeding/);
   const { status, stdout, stderr } = await seeder.stop("SIGINT");
   assert.deepEqual([status, stdout], [130, ""]);
-  assert.match(stderr, /^Hashing 2 file\(s\), 3 B\.\n/);
   assert.match(
     stderr,
-    /\n1 file\(s\) differ from the manifest, or are missing: b\.txt\.\nSeeding 1 B of 3 B\. /,
+    /^1 file\(s\) differ from the manifest, or are missing: b\.txt\.\nSeeding 1 B of 3 B\. /m,
   );
   assert.match(stderr, /\nStopped: 0 B sent\.\n$/);
 });

@@ -1,7 +1,9 @@
 import { createHash } from "node:crypto";
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
+import { attempt } from "../base/attempt.ts";
 import { second } from "../base/time.ts";
 import { VERSION } from "../base/version.ts";
 import { HASH_BYTES } from "../content/limits.ts";
@@ -33,7 +35,6 @@ export class HashCache {
   readonly #file: string | undefined;
   #stamps = new Float64Array();
   #lines: readonly string[] = [];
-  #isSaved = true;
 
   /** @param root the folder, with symlinks resolved; without `file` the cache is in memory only */
   constructor(root: string, file?: string) {
@@ -87,24 +88,22 @@ export class HashCache {
       const readMs = hashed.get(file)?.readMs;
       if (readMs === undefined || !isRacy(file, readMs)) this.#stamps.set(stampOf(file), row * STAMP_NUMBERS);
     });
-    if (hashed.size > 0) this.#isSaved = false;
   }
 
-  async save(): Promise<void> {
+  save(): void {
     const file = this.#file;
-    if (file === undefined || this.#isSaved) return;
-    this.#isSaved = true;
+    if (file === undefined) return;
     const draft = draftFor(file);
     try {
-      await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+      mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
       const count = Buffer.alloc(4);
       count.writeUInt32LE(this.#lines.length);
       const body = [count, Buffer.from(this.#stamps.buffer), Buffer.from(this.#lines.join("\n"), "latin1")];
-      await writeFile(draft, [this.#checksum(body), ...body], { flag: "wx", mode: 0o600 });
-      await rename(draft, file);
-      await removeOldest(dirname(file));
+      writeFileSync(draft, Buffer.concat([this.#checksum(body), ...body]), { flag: "wx", mode: 0o600 });
+      renameSync(draft, file);
+      removeOldest(dirname(file));
     } catch {
-      await rm(draft, { force: true }).catch(() => undefined);
+      attempt(() => rmSync(draft));
     }
   }
 
@@ -141,10 +140,10 @@ export function cacheFileOf(root: string): string | undefined {
   }
 }
 
-async function removeOldest(folder: string): Promise<void> {
-  const files = (await readdir(folder)).map((name) => join(folder, name));
+function removeOldest(folder: string): void {
+  const files = readdirSync(folder).map((name) => join(folder, name));
   if (files.length <= MAX_CACHES) return;
-  const dated = await Promise.all(files.map(async (file) => ({ file, savedMs: (await stat(file)).mtimeMs })));
+  const dated = files.map((file) => ({ file, savedMs: statSync(file).mtimeMs }));
   for (const { file } of dated.sort((a, b) => b.savedMs - a.savedMs).slice(MAX_CACHES))
-    await rm(file, { force: true });
+    rmSync(file, { force: true });
 }

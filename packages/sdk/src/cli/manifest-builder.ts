@@ -14,6 +14,7 @@ import { DiskPace } from "../platform/node/disk-pace.ts";
 import { listFiles } from "../platform/node/list-files.ts";
 import type { ListedFile } from "../platform/node/listed-file.ts";
 import { parseInclusion } from "../platform/node/published-names.ts";
+import { withCheckpoints } from "./checkpoints.ts";
 import type { Terminal } from "./command.ts";
 import { hashDecoded, withDecodedFiles } from "./decoded-files.ts";
 import { isDraft } from "./drafts.ts";
@@ -48,6 +49,7 @@ export interface BuildOptions extends PublishedFolder {
   readonly splitAbove?: number | undefined;
   /** Parts are published with the manifest, so the route table goes there, where a visitor without peers never loads it. */
   readonly hasPartsFolder?: boolean;
+  /** Is saved while hashing, so that an interrupted run resumes. */
   readonly cache?: HashCache | undefined;
   readonly scans?: Scans;
   /** Paths that pages load in a way that Rivulet cannot serve. */
@@ -110,7 +112,7 @@ const DEFAULT_LIMITS = {
  * @throws RivuletError `file-unreadable` or `manifest-too-large`, saying which file and what to do.
  */
 export async function buildManifest(options: BuildOptions): Promise<BuiltManifest> {
-  const { base, cache, uploads, splitAbove = Number.POSITIVE_INFINITY } = options;
+  const { base, uploads, splitAbove = Number.POSITIVE_INFINITY } = options;
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
   const { files: found, ...omitted } = await listPublished(options);
   // Before hashing, so that nobody waits an hour for an error.
@@ -118,19 +120,7 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
   const isSplit = fitting.length > splitAbove;
   if (!isSplit) checkTotals(fitting, limits);
 
-  const cached = cache?.linesOf(fitting) ?? [];
-  const unknown = fitting.filter((_, index) => cached[index] === undefined);
-  const hashed = await hashAll((await uploads?.complete(unknown)) ?? unknown, options);
-  const files: ListedFile[] = [];
-  const lines: string[] = [];
-  fitting.forEach((file, index) => {
-    const line = cached[index] ?? hashed.get(file)?.line;
-    if (line === undefined) return;
-    files.push(file);
-    lines.push(line);
-  });
-  cache?.update(files, lines, hashed);
-
+  const { files, lines, hashedFiles } = await manifestLines(fitting, options);
   const paths = files.map(({ path }) => path);
   const parts = isSplit ? splitManifest(paths, lines) : [];
   const stored = files.filter(({ path }) => !isDecoded(path));
@@ -149,7 +139,7 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
     nextPageBytes,
     ...planFor(stored),
     pieces: piecesOf(files),
-    hashedFiles: hashed.size,
+    hashedFiles,
     newestMs: files.reduce((newest, { changedMs }) => Math.max(newest, changedMs), 0),
     ...omitted,
   };
@@ -245,11 +235,47 @@ interface HashedFile {
   readonly readMs: number;
 }
 
-async function hashAll(files: readonly ListedFile[], { uploads, ...options }: BuildOptions) {
+interface ManifestLines {
+  /** Those that have a line. */
+  readonly files: readonly ListedFile[];
+  readonly lines: readonly string[];
+  readonly hashedFiles: number;
+}
+
+/** Takes the files' lines from the cache, and hashes the others. */
+async function manifestLines(listed: readonly ListedFile[], options: BuildOptions): Promise<ManifestLines> {
+  const { cache, uploads } = options;
+  const cached = cache?.linesOf(listed) ?? [];
+  const unknown = listed.filter((_, index) => cached[index] === undefined);
+  const complete = (await uploads?.complete(unknown)) ?? unknown;
+  const hashed = new Map<ListedFile, HashedFile>();
+  let known: ManifestLines = { files: [], lines: [], hashedFiles: 0 };
+  const collect = (): void => {
+    const files: ListedFile[] = [];
+    const lines: string[] = [];
+    listed.forEach((file, index) => {
+      const line = cached[index] ?? hashed.get(file)?.line;
+      if (line === undefined) return;
+      files.push(file);
+      lines.push(line);
+    });
+    cache?.update(files, lines, hashed);
+    if (hashed.size > known.hashedFiles) cache?.save();
+    known = { files, lines, hashedFiles: hashed.size };
+  };
+  await withCheckpoints(() => hashAll(complete, hashed, options), collect);
+  return known;
+}
+
+/** Adds each file to `hashed` as soon as it is done. */
+async function hashAll(
+  files: readonly ListedFile[],
+  hashed: Map<ListedFile, HashedFile>,
+  { uploads, ...options }: BuildOptions,
+): Promise<void> {
   options.onPlan?.(planFor(files));
   const progress = startProgress(options.progress ?? false, planFor(files));
   const { onBytes = progress.advance } = options;
-  const hashed = new Map<ListedFile, HashedFile>();
   const abort = new AbortController();
   await forEachConcurrently(files, PARALLEL_FILES, async (file) => {
     try {
@@ -265,5 +291,4 @@ async function hashAll(files: readonly ListedFile[], { uploads, ...options }: Bu
       throw error;
     }
   }).finally(progress.stop);
-  return hashed;
 }

@@ -107,7 +107,7 @@ they come from the origin. A restart resumes the stream of the existing manifest
       return watchUploads({ ...options, output, scans: new Map() }, terminal);
     const built = await buildManifest({ ...options, progress: terminal.stderr });
     if (output === undefined) terminal.stdout.write(built.text);
-    await Promise.all([output === undefined || saveManifest(output, built), options.cache.save()]);
+    else await saveManifest(output, built);
     const cached =
       built.hashedFiles < built.files
         ? ` ${built.files - built.hashedFiles} unchanged file(s) were not hashed again.`

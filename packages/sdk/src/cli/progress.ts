@@ -1,6 +1,7 @@
 import cliProgress from "cli-progress";
 import { formatBytes } from "../base/bytes.ts";
 import { RateMeter } from "../base/rates.ts";
+import { second } from "../base/time.ts";
 import type { Terminal } from "./command.ts";
 import { beforeSignal } from "./signals.ts";
 
@@ -10,28 +11,36 @@ interface Progress {
   stop(): void;
 }
 
-/** Shows the progress of hashing: a bar with bytes, rate and remaining time on a terminal, one plain line in a log. */
+/** How often progress is shown. A shorter run shows none. */
+const BAR_INTERVAL_MS = second / 4;
+const LOG_INTERVAL_MS = 10 * second;
+
+/** Shows the progress of hashing, with bytes, rate and remaining time: as a bar on a terminal, and as lines in a log. */
 export function startProgress(
   stream: Terminal["stderr"] | false,
   { files, totalBytes }: { readonly files: number; readonly totalBytes: number },
 ): Progress {
-  if (!stream || files === 0 || !isInteractive(stream)) {
-    if (stream && files > 0) stream.write(`Hashing ${files} file(s), ${formatBytes(totalBytes)}.\n`);
-    return { advance: () => {}, stop: () => {} };
-  }
+  if (!stream) return { advance: () => {}, stop: () => {} };
+  const hasBar = isInteractive(stream);
   const bar = openBar(stream);
   const rate = new RateMeter();
-  let doneBytes = 0;
-  const advance = (bytes: number) => {
-    doneBytes += bytes;
-    if (bytes > 0) rate.add(bytes, performance.now());
+  const show = (): void => {
+    const doneBytes = rate.total;
     const bytesPerSecond = rate.rate(performance.now());
     const left =
       bytesPerSecond === 0 ? "…" : `${formatSeconds((totalBytes - doneBytes) / bytesPerSecond)} left`;
-    bar.show(doneBytes, totalBytes, `${formatTransfer({ doneBytes, totalBytes, bytesPerSecond })} | ${left}`);
+    const text = `${formatTransfer({ doneBytes, totalBytes, bytesPerSecond })} | ${left}`;
+    if (hasBar) bar.show(doneBytes, totalBytes, text);
+    else stream.write(`Hashing ${files} file(s): ${text}\n`);
   };
-  advance(0);
-  return { advance, stop: bar.stop };
+  const timer = setInterval(show, hasBar ? BAR_INTERVAL_MS : LOG_INTERVAL_MS).unref();
+  return {
+    advance: (bytes) => rate.add(bytes, performance.now()),
+    stop() {
+      clearInterval(timer);
+      bar.stop();
+    },
+  };
 }
 
 export function formatTransfer(

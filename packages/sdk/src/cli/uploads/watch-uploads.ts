@@ -28,7 +28,7 @@ interface WatchOptions extends BuildOptions {
  * @throws RivuletError if the first manifest cannot be written. Later failures are reported, and retried.
  */
 export async function watchUploads(options: WatchOptions, { stderr }: Terminal): Promise<void> {
-  const { cache, output } = options;
+  const { output } = options;
   const tracker = new UploadTracker();
   const { signal, stopped, stop } = stopOnSignal();
   let problems = new Set<string>();
@@ -53,7 +53,7 @@ export async function watchUploads(options: WatchOptions, { stderr }: Terminal):
       const onPlan = () => {
         scanMs = performance.now() - startMs;
       };
-      const built = await buildManifest({ ...options, uploads, onPlan, progress: !hasWritten && stderr });
+      const built = await buildManifest({ ...options, uploads, onPlan, progress: stderr });
       if (built.deniedNames.length > 0) warn({ message: deniedNote(built.deniedNames) });
       // After a restart, the existing manifest must not lose the files that have yet to prove complete.
       const isEarly = !hasWritten && tracker.waiting > 0 && startMs < firstScanEndMs + QUIET_MS;
@@ -62,7 +62,6 @@ export async function watchUploads(options: WatchOptions, { stderr }: Terminal):
       if ((await saveManifest(output, built)) || !hasWritten)
         printLines(stderr, [`${built.files} file(s), ${formatBytes(built.totalBytes)} in ${output}.`]);
       hasWritten = true;
-      await cache.save();
       if (built.hashedFiles === 0) return performance.now() - startMs;
     } catch (error) {
       if (!hasWritten || !(error instanceof RivuletError)) throw error;
