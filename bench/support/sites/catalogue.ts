@@ -21,11 +21,19 @@ export interface SiteDefinition {
   readonly compressible?: string;
 }
 
+/** For a site whose pages all load the same files. */
+const NO_PREFETCH = ["--set", "prefetch-bytes=0"];
+
 export const SITES: Readonly<Record<SiteName, SiteDefinition>> = {
   vitepress: { addContent: addArticles, bundler: "vitepress", flags: ["--mark"], prefetches: true },
   three: { addContent: addModels, bundler: "vite", prefetches: true },
-  ffmpeg: { addContent: addCore, bundler: "vite", compressible: "/core/ffmpeg-core.wasm" },
+  ffmpeg: {
+    addContent: addCore,
+    bundler: "vite",
+    flags: NO_PREFETCH,
+    compressible: "/core/ffmpeg-core.wasm",
+  },
   pdfjs: { addContent: addDocuments, bundler: "vite", flags: ["--set", "prefetch=/documents/"] },
-  pmtiles: { addContent: addArchive, bundler: "vite" },
+  pmtiles: { addContent: addArchive, bundler: "vite", flags: NO_PREFETCH },
   podcast: { addContent: addEpisodes, bundler: "vite", flags: ["--set", "prefetch=/episodes/"] },
 };

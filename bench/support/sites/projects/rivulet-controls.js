@@ -1,6 +1,7 @@
-/** `await Rivulet.controlled`, for a page whose tag is `async` and may not have run yet. Without a tag it does nothing. */
+/** `await Rivulet.controlled`, on a site that trades time for savings. Other sites wait for nothing. */
 export async function rivuletControls() {
-  const tag = document.querySelector("script[data-signal]");
-  if (tag && !globalThis.Rivulet) await new Promise((resolve) => tag.addEventListener("load", resolve));
-  await globalThis.Rivulet?.controlled;
+  const tag = document.querySelector("script[data-signal][data-patience-ms]");
+  if (!tag) return;
+  if (!globalThis.Rivulet) await new Promise((resolve) => tag.addEventListener("load", resolve));
+  await globalThis.Rivulet.controlled;
 }
