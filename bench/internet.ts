@@ -3,7 +3,7 @@ import { readArguments, someOf } from "./support/arguments.ts";
 import { watchCpu } from "./support/cpu-watch.ts";
 import { audienceRound } from "./support/internet/audience-round.ts";
 import { evening, fullOrigin, traced } from "./support/internet/audiences.ts";
-import { bundleRound, returnRound } from "./support/internet/bundle-rounds.ts";
+import { bundleRound } from "./support/internet/bundle-rounds.ts";
 import { channelRound } from "./support/internet/channel-round.ts";
 import { filmRound, filmStartRound } from "./support/internet/film-rounds.ts";
 import { lowLatencyRound } from "./support/internet/low-latency-round.ts";
@@ -12,6 +12,7 @@ import { officeRound } from "./support/internet/office-round.ts";
 import { internetOptions, type Scenario, USAGE } from "./support/internet/options.ts";
 import { pageRound } from "./support/internet/page-round.ts";
 import { unmetRequirement } from "./support/internet/requirements.ts";
+import { returnRound } from "./support/internet/return-round.ts";
 import { InternetStage, type Measurements } from "./support/internet/stage.ts";
 import { tvRound } from "./support/internet/tv-round.ts";
 import { abandonRound, liveRound, vodRound } from "./support/internet/video-rounds.ts";
@@ -41,7 +42,7 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
     slowBundle: (stage) => bundleRound(stage, { settings: ["min-bytes-per-second=2000000"] }),
     busyBundle: (stage) => bundleRound(stage, { isBusy: true }),
     brotliBundle: (stage) => bundleRound(stage, { isCompressed: true }),
-    returning: returnRound,
+    returning: (stage) => returnRound(stage, options.returnCells),
     filmStart: filmStartRound,
     film: filmRound,
   },

@@ -2,11 +2,11 @@
 import { parseArgs } from "node:util";
 import { Coturn } from "../test/support/coturn.ts";
 import { oneOf, readArguments } from "./support/arguments.ts";
+import { BROWSERS } from "./support/browsers.ts";
 import { Network, PRIVATE_FILES, SERVER_ADDRESS } from "./support/internet/network.ts";
 import { PROFILES } from "./support/internet/profiles.ts";
 import { unmetRequirement } from "./support/internet/requirements.ts";
 import { enterNamespaces } from "./support/namespaces.ts";
-import { BROWSERS } from "./support/nat/browser.ts";
 import { CASES, unexpectedFields } from "./support/nat/cases.ts";
 import { natRound, type Outcome } from "./support/nat/round.ts";
 import { ReportingSite } from "./support/nat/site.ts";

@@ -40,6 +40,8 @@ function bench() {
       for (const needed of ["chromium-headless-shell", "ffmpeg", "nginx", "openssl"] as const)
         ensureProgram(needed);
     if (name === "internet" && args.includes("weak")) ensureProgram("chromium-87");
+    if (name === "internet" && args.some((arg) => arg.includes("first-visit")) && !args.includes("chromium"))
+      for (const needed of ["firefox", "certutil"] as const) ensureProgram(needed);
     if (name === "internet" && mayRunP2pMediaLoader()) ensureTestPackages("third-party");
     if (name === "nat" && process.platform === "linux" && process.getuid?.() === 0)
       for (const needed of ["chromium-headless-shell", "firefox", "turnserver"] as const)

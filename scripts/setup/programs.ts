@@ -64,6 +64,13 @@ const PROGRAMS = {
     debianPackage: "firefox-esr",
     versionFlag: "--version",
   },
+  certutil: {
+    env: "CERTUTIL_PATH",
+    names: ["certutil"],
+    elsewhere: [],
+    debianPackage: "libnss3-tools",
+    versionFlag: "--build-flags",
+  },
   webkit: {
     env: "WEBKIT_DRIVER_PATH",
     names: ["WebKitWebDriver"],

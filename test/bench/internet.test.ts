@@ -5,6 +5,7 @@ import { audienceResults, latencyResults } from "#bench/support/internet/audienc
 import { evening } from "#bench/support/internet/audiences.ts";
 import { internetOptions } from "#bench/support/internet/options.ts";
 import { PROFILES } from "#bench/support/internet/profiles.ts";
+import { fieldsOf, isAsFast } from "#bench/support/internet/return-cells.ts";
 import { bytesFromPeers, cpuPerMb, reportedPerSaved } from "#bench/support/internet/savings.ts";
 
 test("without arguments the internet bench runs page and vod in the city", () => {
@@ -23,6 +24,21 @@ test("video is on another host unless --cdn says otherwise", () => {
   assert.equal(internetOptions([]).cdn, "other");
   assert.equal(internetOptions(["--cdn", "same"]).cdn, "same");
   assert.throws(() => internetOptions(["--cdn", "none"]), /not one of other, same/);
+});
+
+test("--sizes and --browser select the cells of returning, which name its fields", () => {
+  assert.equal(internetOptions([]).returnCells.length, 8);
+  const { returnCells } = internetOptions(["--sizes", "5M,40M", "--browser", "chromium"]);
+  assert.deepEqual(
+    returnCells.map((cell) => fieldsOf(cell, { plainMs: 1 })),
+    [{ chromium5MPlainMs: 1 }, { plainMs: 1 }],
+  );
+  assert.throws(() => internetOptions(["--sizes", "1G"]), /not one of 200k, 5M, 40M, 500M/);
+});
+
+test("a return is as fast within a tenth or 30 ms, whichever is more", () => {
+  assert.deepEqual([isAsFast(130, 100), isAsFast(131, 100)], [true, false]);
+  assert.deepEqual([isAsFast(1100, 1000), isAsFast(1101, 1000)], [true, false]);
 });
 
 test("savings are what the players loaded, less what the origin sent", () => {

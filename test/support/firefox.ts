@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Browser, launch } from "puppeteer-core";
+import { type Browser, type LaunchOptions, launch } from "puppeteer-core";
 import { program } from "../../scripts/setup/programs.ts";
 import { closeOrKill } from "./close-or-kill.ts";
 
@@ -38,6 +38,7 @@ export interface Firefox {
 export async function launchFirefox(
   preferences: Readonly<Record<string, unknown>> = {},
   given?: string,
+  options: LaunchOptions = {},
 ): Promise<Firefox> {
   const profile = given ?? (await mkdtemp(join(tmpdir(), "rivulet-firefox-")));
   const browser = await launch({
@@ -46,6 +47,7 @@ export async function launchFirefox(
     headless: true,
     userDataDir: profile,
     extraPrefsFirefox: { ...PREFERENCES, ...preferences },
+    ...options,
   });
   return {
     browser,

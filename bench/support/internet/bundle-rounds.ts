@@ -2,17 +2,15 @@ import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { brotliCompressSync, constants } from "node:zlib";
-import type { Page } from "puppeteer-core";
 import { program } from "../../../scripts/setup/programs.ts";
 import { watchCpu } from "../cpu-watch.ts";
-import { numberIn, PreparedPage } from "./prepared-page.ts";
+import { doneMs, fetching } from "./fetching-page.ts";
+import { PreparedPage } from "./prepared-page.ts";
 import type { InternetStage, Measurements } from "./stage.ts";
 import { Visitor } from "./visitor.ts";
 
 const BUNDLE_BYTES = 100_000_000;
 const BUNDLE_HOLDERS = 3;
-/** Small enough for the HTTP cache of a new profile. */
-const RETURN_BYTES = 40_000_000;
 
 interface BundleOptions {
   /** Of `rivulet prepare --set`. */
@@ -50,34 +48,6 @@ export async function bundleRound(
     uploadedPerSavedByte: uploadedBytes / Math.max(1, plain.originBytes - shared.originBytes),
     ...cpu,
   };
-}
-
-/** A visitor returns to a page whose file came from peers, and one to the same page without Rivulet. */
-export async function returnRound(stage: InternetStage): Promise<Measurements> {
-  const build = { bodyOf: fetching(RETURN_BYTES), name: "game.data", bytes: randomBytes(RETURN_BYTES) };
-  const site = await PreparedPage.publish(stage, build, ["patience-ms=20000"]);
-  await site.addHolders(BUNDLE_HOLDERS);
-  const plain = await site.revisit("plain", doneMs);
-  const shared = await site.revisit("rivulet", doneMs);
-  await site.close();
-  return {
-    plainMs: Math.round(plain.seen),
-    rivuletMs: Math.round(shared.seen),
-    plainOriginMB: plain.originBytes / 1e6,
-    rivuletOriginMB: shared.originBytes / 1e6,
-  };
-}
-
-function fetching(sizeBytes: number): (url: string) => string {
-  return (url) => `<script>
-    fetch("${url}").then((response) => response.arrayBuffer()).then(({ byteLength }) => {
-      window.doneMs = byteLength === ${sizeBytes} && performance.now();
-    });
-  </script>`;
-}
-
-function doneMs(page: Page): Promise<number> {
-  return numberIn(page, "window.doneMs");
 }
 
 async function busyDevice({

@@ -1,6 +1,7 @@
 import { execFile, execFileSync, spawn } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { BYTES_PER_MBIT, type NetworkProfile } from "./profiles.ts";
@@ -175,6 +176,17 @@ export class Network {
 async function trafficControl(namespace: string, command: string): Promise<void> {
   // Ahead of the browsers, or a fade would last longer on a busy machine.
   await promisify(execFile)("nice", ["-n", "-15", "tc", "-n", namespace, "qdisc", ...command.split(" ")]);
+}
+
+/** Writes a script that runs a program in the home's computer, and returns its path. `cores`: as `taskset` lists them. */
+export function launcherIn({ namespace }: Home, program: string, cores?: string): string {
+  const path = join(tmpdir(), `${basename(program)}-${namespace}`);
+  const pinned = cores === undefined ? "" : `taskset -c ${cores} `;
+  const quoted = `'${program.replaceAll("'", "'\\''")}'`;
+  writeFileSync(path, `#!/bin/sh\nexec ${pinned}ip netns exec ${namespace} ${quoted} "$@"\n`, {
+    mode: 0o700,
+  });
+  return path;
 }
 
 export function addNamespace(name: string): void {

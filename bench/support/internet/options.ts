@@ -1,7 +1,9 @@
 import { parseArgs } from "node:util";
 import { readTraces, type Trace } from "../../../test/simulator/audience/traces.ts";
 import { oneOf, positiveInteger, positiveIntegers, someOf } from "../arguments.ts";
+import { BROWSERS } from "../browsers.ts";
 import { type NetworkProfile, PROFILE_NAMES, PROFILES, type ProfileName } from "./profiles.ts";
+import { RETURN_SIZES, type ReturnCell } from "./return-cells.ts";
 
 const SCENARIOS = [
   "page",
@@ -34,6 +36,8 @@ export interface InternetOptions {
   readonly world: NetworkProfile;
   readonly cdn: Cdn;
   readonly runs: number;
+  /** What `returning` measures. */
+  readonly returnCells: readonly ReturnCell[];
   /** The size of the video in `weak`. */
   readonly frame: Frame;
   /** The CPU throttling rate of the TV in `weak`. */
@@ -61,6 +65,9 @@ Options:
   --runs N        rounds of each scenario (3)
   --only NAME,…   run only the rounds of these names, such as officeSeeder
   --cdn NAME      the host of video and of first-visit's files: other, or the same as the page's (other)
+  --sizes SIZE,…  returning: the sizes of the file (${RETURN_SIZES.join()})
+  --browser NAME,…
+                  returning: the visitors' browsers (${BROWSERS.join()})
   --frame WxH     weak: the size of the video on one core (1920x1080)
   --throttle N    weak: the CPU throttling rate of the TV's main thread (6)
   --plain         vod and live: also play without Rivulet
@@ -87,6 +94,8 @@ export function internetOptions(args: readonly string[]): InternetOptions {
       runs: { type: "string", default: "3" },
       only: { type: "string" },
       cdn: { type: "string", default: "other" },
+      sizes: { type: "string" },
+      browser: { type: "string" },
       frame: { type: "string", default: "1920x1080" },
       throttle: { type: "string", default: "6" },
       plain: { type: "boolean", default: false },
@@ -120,6 +129,9 @@ export function internetOptions(args: readonly string[]): InternetOptions {
     },
     cdn: oneOf(values.cdn, CDNS),
     runs: positiveInteger(values.runs),
+    returnCells: someOf(values.browser, BROWSERS).flatMap((browser) =>
+      someOf(values.sizes, RETURN_SIZES).map((size) => ({ browser, size })),
+    ),
     frame: frameOf(values.frame),
     throttle: positiveInteger(values.throttle),
     only: values.only?.split(","),

@@ -1,12 +1,15 @@
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
 import { runCli } from "../../../test/support/cli/run-cli.ts";
+import { withPatience } from "../../../test/support/pages/stage.ts";
 import { stats } from "../../../test/support/pages/visit.ts";
 import { sum } from "../results.ts";
+import type { Home } from "./network.ts";
 import { SIGNAL_URL, SITE_URL } from "./site.ts";
 import { type InternetStage, PAGE_HEAD, SETTLE_MS } from "./stage.ts";
-import { type Tab, Visitor } from "./visitor.ts";
+import type { Tab, Visitor } from "./visitor.ts";
 
 const WITHIN_MS = 180_000;
 
@@ -47,6 +50,8 @@ export class PreparedPage {
     const { status, stderr } = await runCli(["prepare", join(site.root, folder), ...flags]);
     if (status !== 0) throw new Error(stderr);
     site.publish(`${folder}/plain.html`, PAGE_HEAD + body);
+    const empty = readFileSync(join(site.root, folder, "empty.html"), "utf8");
+    site.publish(`${folder}/patient.html`, empty.replace("data-signal=", `${withPatience()} $&`));
     return new PreparedPage(stage, folder, name);
   }
 
@@ -71,7 +76,7 @@ export class PreparedPage {
   /** A first visit. `originBytes`: of the file, by nginx's log. */
   async visit<Seen>(name: "plain" | "rivulet", look: (page: Page) => Promise<Seen>, given?: Visitor) {
     const visitor = given ?? (await this.#stage.visitor(0));
-    const sent = () => this.#stage.site.sentBytes({ paths: [this.#file], address: visitor.address });
+    const sent = () => this.sentBytes(visitor.home);
     const [tab, before] = [await visitor.newTab(), sent()];
     await pause(3 * SETTLE_MS);
     await tab.visit(`${this.#folder}/${name}.html`);
@@ -81,27 +86,24 @@ export class PreparedPage {
     return { seen, originBytes: sent() - before };
   }
 
-  /** The second visit of a new browser, whose HTTP cache is on disk. `originBytes`: of both visits. */
-  async revisit<Seen>(name: "plain" | "rivulet", look: (page: Page) => Promise<Seen>) {
-    const { network, site } = this.#stage;
-    const visitor = await Visitor.launch(network.addHome(), site);
-    const visit = async (): Promise<Seen> => {
-      const page = await visitor.newProfileTab();
-      await pause(3 * SETTLE_MS);
-      await page.goto(`${SITE_URL}${this.#folder}/${name}.html`);
-      const seen = await look(page);
-      await pause(3 * SETTLE_MS);
-      await page.close();
-      return seen;
-    };
-    await visit();
-    const seen = await visit();
-    await visitor.close();
-    return { seen, originBytes: site.sentBytes({ paths: [this.#file], address: visitor.address }) };
+  /** `patient` loads nothing by itself, and its requests wait for peers. */
+  urlOf(name: "plain" | "rivulet" | "patient"): string {
+    return `${SITE_URL}${this.#folder}/${name}.html`;
+  }
+
+  get fileUrl(): string {
+    return this.#stage.site.cdnUrl + this.#file;
+  }
+
+  /** What the origin has sent of the file to this home, by nginx's log. */
+  sentBytes({ address }: Home): number {
+    return this.#stage.site.sentBytes({ paths: [this.#file], address });
   }
 
   async close(): Promise<void> {
     for (const tab of this.#holders) await tab.close();
+    // The site's folder is in memory.
+    rmSync(join(this.#stage.site.root, this.#file));
   }
 }
 

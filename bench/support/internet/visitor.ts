@@ -1,12 +1,9 @@
-import { writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type Browser, launch, type Page } from "puppeteer-core";
 import { CHROMIUM_ARGS, program } from "../../../scripts/setup/programs.ts";
 import { IN_PARALLEL } from "../../../test/support/chromium.ts";
 import { closeOrKill } from "../../../test/support/close-or-kill.ts";
 import { watchedPage } from "../../../test/support/pages/watched-page.ts";
-import { type Home, PUBLIC_RANGE } from "./network.ts";
+import { type Home, launcherIn, PUBLIC_RANGE } from "./network.ts";
 import { SITE_URL, type Site } from "./site.ts";
 
 const PROFILE_OPTION = "--user-data-dir=";
@@ -19,8 +16,17 @@ export interface Tab {
   close(): Promise<void>;
 }
 
+/** A home's browser, whose tabs share one profile. */
+export interface ProfileVisitor {
+  readonly home: Home;
+  newProfileTab(): Promise<Page>;
+  /** So that the next navigation of this blank tab has to start its Service Worker. */
+  stopServiceWorkers(tab: Page): Promise<void>;
+  close(): Promise<void>;
+}
+
 /** A home's Chromium. */
-export class Visitor {
+export class Visitor implements ProfileVisitor {
   readonly home: Home;
   readonly address: string;
   readonly #browser: Browser;
@@ -33,15 +39,8 @@ export class Visitor {
 
   /** `cores`: those that it may use, as `taskset` lists them. Default: all. */
   static async launch(home: Home, { keyHash }: Site, cores?: string): Promise<Visitor> {
-    const { namespace } = home;
-    const executablePath = join(tmpdir(), `chromium-${namespace}`);
-    const pinned = cores === undefined ? "" : `taskset -c ${cores} `;
-    const script = `#!/bin/sh\nexec ${pinned}ip netns exec ${namespace} "$CHROMIUM" "$@"\n`;
-    writeFileSync(executablePath, script, { mode: 0o700 });
-    const chromium = program("chromium-headless-shell");
     const browser = await launch({
-      executablePath,
-      env: { ...process.env, CHROMIUM: chromium },
+      executablePath: launcherIn(home, program("chromium-headless-shell"), cores),
       headless: "shell",
       // A debugging port would be in the home's namespace.
       pipe: true,
@@ -75,6 +74,13 @@ export class Visitor {
   /** A tab of the browser's profile, whose HTTP cache is on disk. That of `newTab` is in memory, and refuses large files. */
   async newProfileTab(): Promise<Page> {
     return (await watchedPage(this.#browser.defaultBrowserContext())).page;
+  }
+
+  async stopServiceWorkers(tab: Page): Promise<void> {
+    const session = await tab.createCDPSession();
+    await session.send("ServiceWorker.enable");
+    await session.send("ServiceWorker.stopAllWorkers");
+    await session.detach();
   }
 
   /** Ends the browser, and removes its profile. */

@@ -4,11 +4,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CHROMIUM_ARGS, program } from "../../../scripts/setup/programs.ts";
+import type { BrowserName } from "../browsers.ts";
 import { type Home, SERVER_ADDRESS } from "../internet/network.ts";
 import { SITE_PORT } from "./site.ts";
-
-export const BROWSERS = ["chromium", "firefox"] as const;
-export type BrowserName = (typeof BROWSERS)[number];
 
 /** Serves the site at localhost, which is a secure context without a certificate. */
 const FORWARDER = `const net = require("node:net");

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { startSignalingServer } from "@rivulet/signaling";
 import type { Coturn } from "../../../test/support/coturn.ts";
+import type { BrowserName } from "../browsers.ts";
 import { type Network, SERVER_ADDRESS } from "../internet/network.ts";
-import { type BrowserName, openBrowser } from "./browser.ts";
+import { openBrowser } from "./browser.ts";
 import type { Case } from "./cases.ts";
 import { closeServerPorts, ROUTERS } from "./routers.ts";
 import type { PageState, ReportingSite } from "./site.ts";
