@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
-import { setTimeout as pause } from "node:timers/promises";
+import type { Browser } from "puppeteer-core";
 import { program } from "../../../scripts/setup/programs.ts";
 import { launchFirefox } from "../../../test/support/firefox.ts";
 import { watchedPage } from "../../../test/support/pages/watched-page.ts";
@@ -13,15 +13,16 @@ import { type Home, launcherIn } from "./network.ts";
 import type { Site } from "./site.ts";
 import type { ProfileVisitor } from "./visitor.ts";
 
-/** Firefox has no command that stops a Service Worker, so it stops one that has been idle for this long. */
-const IDLE_MS = 1000;
-const PREFERENCES = {
-  "dom.serviceWorkers.idle_timeout": IDLE_MS,
-  // The short idle time must not end a long download.
-  "dom.serviceWorkers.idle_extended_timeout": 300_000,
-  "privacy.reduceTimerPrecision": false,
-  "network.proxy.type": 0,
-};
+const PREFERENCES = { "privacy.reduceTimerPrecision": false, "network.proxy.type": 0 };
+/** Runs in the browser's own window. A short idle timeout would stop them too, but also in the middle of a response. */
+const STOP_SERVICE_WORKERS = `Promise.all(
+  [...Cc["@mozilla.org/serviceworkers/manager;1"].getService(Ci.nsIServiceWorkerManager).getAllRegistrations()
+    .enumerate(Ci.nsIServiceWorkerRegistrationInfo)].map(({ activeWorker }) => activeWorker?.terminateWorker()))`;
+
+/** Puppeteer's WebDriver BiDi connection, which its public types lack. */
+interface Driven {
+  readonly connection: { send<Result>(method: string, parameters: object): Promise<{ result: Result }> };
+}
 
 /** A home's Firefox, with an empty profile. Puppeteer's preferences turn off its background requests. */
 export async function launchFirefoxVisitor(home: Home, { authorityPath }: Site): Promise<ProfileVisitor> {
@@ -36,17 +37,32 @@ export async function launchFirefoxVisitor(home: Home, { authorityPath }: Site):
     executablePath: launcherIn(home, program("firefox")),
     debuggingPort: portOf(relay),
     networkEnabled: false,
+    args: ["--remote-allow-system-access"],
   });
   return {
     home,
     newProfileTab: async () => (await watchedPage(browser.defaultBrowserContext())).page,
-    stopServiceWorkers: () => pause(IDLE_MS),
+    stopServiceWorkers: () => stopServiceWorkers(browser),
     close: async () => {
       await close();
       relay.close();
       rmSync(profile, { recursive: true, force: true, maxRetries: 5 });
     },
   };
+}
+
+async function stopServiceWorkers(browser: Browser): Promise<void> {
+  const { connection } = browser as unknown as Driven;
+  const tree = await connection.send<{ contexts: { context: string }[] }>("browsingContext.getTree", {
+    "moz:scope": "chrome",
+  });
+  const { result } = await connection.send<{ exceptionDetails?: { text: string } }>("script.evaluate", {
+    expression: STOP_SERVICE_WORKERS,
+    target: { context: tree.result.contexts[0]?.context },
+    awaitPromise: true,
+  });
+  if (result.exceptionDetails)
+    throw new Error(`Firefox stops no Service Worker: ${result.exceptionDetails.text}`);
 }
 
 /** Forwards a loopback port to the same one in the home's namespace, where WebDriver BiDi listens. It has no pipe. */

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
 import { median } from "../../../test/support/median.ts";
 import type { BrowserName } from "../browsers.ts";
-import { doneMs, fetching } from "./fetching-page.ts";
+import { doneMs, fetching, fetchScript } from "./fetching-page.ts";
 import { launchFirefoxVisitor } from "./firefox-visitor.ts";
 import type { Home, LinkRates } from "./network.ts";
 import { numberIn, PreparedPage } from "./prepared-page.ts";
@@ -80,8 +80,7 @@ async function fillStore(page: Page, site: PreparedPage, sizeBytes: number): Pro
   await page.goto(site.urlOf("patient"));
   await page.waitForFunction("window.Rivulet?.current");
   if (!(await page.evaluate("Rivulet.controlled"))) throw new Error("No Service Worker controls the page.");
-  await page.evaluate(`void fetch("${site.fileUrl}").then(({ body }) => body.pipeTo(new WritableStream()))
-    .then(() => { window.doneMs = performance.now(); })`);
+  await page.evaluate(fetchScript(site.fileUrl, sizeBytes));
   await doneMs(page);
   // The response does not wait for the disk.
   await numberIn(page, `navigator.storage.estimate().then(({ usage }) => usage >= ${sizeBytes})`);
