@@ -85,7 +85,7 @@ test("the saving counts Rivulet's own files and all headers; the stats are compa
   const measured = visit({ ms: 1500, responses, stats: { ...STATS, originBytes: 300_000 } });
   const { saving, assetSaving, statsRatio, timeRatio, overBudgetMs } =
     rows([plain], [measured]).get("first") ?? {};
-  assert.deepEqual([saving, assetSaving, statsRatio, timeRatio, overBudgetMs], [0.5, 0.75, 3, 1.5, 100]);
+  assert.deepEqual([saving, assetSaving, statsRatio, timeRatio, overBudgetMs], [0.5, 0.75, 3, 1.5, 400]);
 });
 
 test("a visit from the cache has no saving of its own, but its cost is in the total", () => {
@@ -116,17 +116,18 @@ test("each metric's median is over the rounds that have it", () => {
 });
 
 test("the time budget follows the tag's maxSlowdown and patienceMs", () => {
-  assert.equal(timeBudgetMs(SCENARIOS.default, 1000), 1400);
+  assert.equal(timeBudgetMs(SCENARIOS.default, 1000), 1100);
+  assert.equal(timeBudgetMs(SCENARIOS.default, 100), 130);
   const settings = { "max-slowdown": "2", "patience-ms": "500" };
   assert.equal(timeBudgetMs({ ...SCENARIOS.trade, settings }, 1000), 2800);
   assert.deepEqual(missed("return", { overBudgetMs: 0 }), []);
   assert.deepEqual(missed("return", { overBudgetMs: 1 }), ["timeRatio"]);
 });
 
-test("a site may not cost more than plain in total, nor its assets in any visit", () => {
+test("a site may not cost more in total than plain and a lone visitor's scripts, nor its assets in any visit", () => {
   assert.deepEqual(missed("first", { plainBytes: 100, bytes: 101 }), []);
-  assert.deepEqual(missed("total", { plainBytes: 100, bytes: 100 }), []);
-  assert.deepEqual(missed("total", { plainBytes: 100, bytes: 101 }), ["saving"]);
+  assert.deepEqual(missed("total", { plainBytes: 100, bytes: 25_000 }), []);
+  assert.deepEqual(missed("total", { plainBytes: 100, bytes: 35_000 }), ["saving"]);
   assert.deepEqual(missed("return", { plainAssetBytes: 0, assetBytes: 10_000 }), []);
   assert.deepEqual(missed("return", { plainAssetBytes: 0, assetBytes: 10_001 }), ["assetSaving"]);
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { isProbe } from "#test/support/test-origin-log.ts";
+import { storedKeys, waitUntilJoined } from "../e2e/site/support/whole-files.ts";
 import { controlled, get, openWorkerStage } from "../e2e/site/support/worker-page.ts";
 import { restoreDatabase } from "./database.ts";
 import { type Files, fixture } from "./fixture.ts";
@@ -13,7 +14,8 @@ const released = fixture<{
   files: Files;
   database: object;
 }>("site-visitor");
-const COMPLETE = ["/assets/large.bin", "/assets/small.bin"];
+const LARGE = "/assets/large.bin";
+const COMPLETE = [LARGE, "/assets/small.bin"];
 /** The store has its pieces 2 to 6, of 19. */
 const INCOMPLETE = "/assets/partial.bin";
 
@@ -26,6 +28,18 @@ test("a visitor returns with what a released page and its Service Worker stored"
       const downloads = origin.log.requests(path).filter(({ bytes, range }) => bytes > 0 && !isProbe(range));
       assert.deepEqual(downloads, []);
     });
+
+  await t.test(
+    "the pieces of the large file become one record, which is served without a download too",
+    async () => {
+      await waitUntilJoined(page);
+      // Three pieces of the small file, and five of the incomplete one.
+      assert.equal((await storedKeys(page)).length, 1 + 3 + 5);
+      origin.log.reset();
+      assert.equal((await get(page, LARGE)).hash, hashOf(LARGE));
+      assert.equal(origin.log.bytes(LARGE), 0);
+    },
+  );
 
   await t.test("it gets all of a file of which only some pieces are stored", async () => {
     assert.equal((await get(page, INCOMPLETE)).hash, hashOf(INCOMPLETE));

@@ -1,3 +1,4 @@
+import { asFastMs } from "../as-fast.ts";
 import type { BrowserName } from "../browsers.ts";
 import { fieldName } from "../results.ts";
 import type { Measurements } from "./stage.ts";
@@ -18,7 +19,7 @@ export interface ReturnCell {
 
 /** At most a tenth or 30 ms slower, whichever is more. */
 export function isAsFast(rivuletMs: number, plainMs: number): boolean {
-  return rivuletMs <= Math.max(1.1 * plainMs, plainMs + 30);
+  return rivuletMs <= asFastMs(plainMs);
 }
 
 /** Prefixes each field with its cell, as in `firefox5MPlainMs`. Chromium with 40 MB has the bare names, which the docs quote. */

@@ -1,3 +1,5 @@
+import { asFastMs } from "../as-fast.ts";
+
 /** By growing number of seeders, because a round keeps those that it has. */
 export const SCENARIO_NAMES = ["default", "trade"] as const;
 export type ScenarioName = (typeof SCENARIO_NAMES)[number];
@@ -15,7 +17,9 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   trade: { name: "trade", seeders: 4, settings: { "patience-ms": "3000", "max-slowdown": "3" } },
 };
 
-/** The longest that a page may take with these settings, by the deadlines in docs/reference/options.md. */
+/** The longest that a page may take. With settings that trade time, by the deadlines in docs/reference/options.md. */
 export function timeBudgetMs({ settings }: Scenario, plainMs: number): number {
-  return Number(settings["max-slowdown"] ?? 1.1) * plainMs + 300 + Number(settings["patience-ms"] ?? 0);
+  const { "max-slowdown": slowdown, "patience-ms": patienceMs } = settings;
+  if (!slowdown && !patienceMs) return asFastMs(plainMs);
+  return Number(slowdown ?? 1.1) * plainMs + 300 + Number(patienceMs ?? 0);
 }

@@ -1,7 +1,9 @@
+import { VISITS } from "../../../test/support/pages/visits.ts";
 import { type Metrics, NEGLIGIBLE_BYTES, type RowName, type SiteFacts } from "./metrics.ts";
 import type { ScenarioName } from "./scenarios.ts";
 
 const LARGE_FILE_BYTES = 5_000_000;
+const LONE_BYTES = VISITS["a site's visitor who is alone"].budget;
 
 export interface Row {
   readonly site: SiteFacts;
@@ -23,8 +25,9 @@ interface Target extends Miss {
 const TARGETS: readonly Target[] = [
   {
     metric: "saving",
-    says: "the three visits cost more than plain",
-    isMissed: ({ name, metrics: { bytes = 0, plainBytes = 0 } }) => name === "total" && bytes > plainBytes,
+    says: "the three visits cost more than plain and a lone visitor's scripts",
+    isMissed: ({ name, metrics: { bytes = 0, plainBytes = 0 } }) =>
+      name === "total" && bytes > plainBytes + LONE_BYTES,
   },
   {
     metric: "assetSaving",

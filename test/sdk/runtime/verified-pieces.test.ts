@@ -126,6 +126,16 @@ test("a piece that was verified here is not hashed again when it is read", async
   assert.equal(hashed.length, 1);
 });
 
+test("a piece that the store reads from disk again is hashed again", async () => {
+  let onDisk = FIRST;
+  const { kept: one } = kept(storeWith({ put: async () => undefined, get: async () => onDisk.slice() }));
+  one.keep(0, FIRST);
+  await one.unsaved.flush();
+  assert.deepEqual(await one.read(0), FIRST);
+  onDisk = FIRST.map((byte) => byte ^ 1);
+  assert.equal(await one.read(0), undefined);
+});
+
 test("stored bytes that are damaged are not handed out, and are deleted", async () => {
   for (const damaged of [FIRST.map((byte) => byte ^ 1), FIRST.slice(1), new Uint8Array()]) {
     const store = new MemoryStore({ quotaBytes: MIB });

@@ -8,11 +8,12 @@ export interface ReturnedMessage {
 
 /** Only a Service Worker sees the downloads of Web Workers, and of a page without the early script. Returns a function that stops it. */
 export function onLargeDownload(listener: () => void, serviceWorker: ServiceWorker | undefined): () => void {
-  const { port1, port2 } = new MessageChannel();
-  port1.onmessage = listener;
-  serviceWorker?.postMessage({ rivulet: "returned", at: performance.timeOrigin } satisfies ReturnedMessage, [
-    port2,
-  ]);
+  if (serviceWorker) {
+    const { port1, port2 } = new MessageChannel();
+    const message: ReturnedMessage = { rivulet: "returned", at: performance.timeOrigin };
+    port1.onmessage = listener;
+    serviceWorker.postMessage(message, [port2]);
+  }
   return watchLargeLoads((_, kind) => kind === "local" || listener());
 }
 

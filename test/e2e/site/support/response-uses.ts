@@ -6,6 +6,12 @@ const USES: Readonly<Record<string, string>> = {
   "a body is read once": `const r = await get("a.data");
     const before = stateOf(r), reading = r.arrayBuffer();
     return [before, r.bodyUsed, (await reading).byteLength, r.bodyUsed, await outcome(r.blob()), await outcome(() => r.clone())]`,
+  "its bytes are a buffer of their own": `const r = await get("a.data"), copy = r.clone();
+    const [a, b] = [await r.bytes(), await copy.arrayBuffer()];
+    return [a.constructor.name, a.buffer.byteLength, a.buffer === b, b.byteLength, stateOf(r), stateOf(copy)]`,
+  "an abort during arrayBuffer": `const r = await get("stalled.data"), reading = outcome(r.arrayBuffer());
+    abort();
+    return reading`,
   "a reader locks it": `const r = await get("a.data"), reader = r.body.getReader();
     const locked = [stateOf(r), await outcome(r.text()), await outcome(() => r.clone())];
     reader.releaseLock();
@@ -85,7 +91,7 @@ export const RESPONSE_USES = `
     let requests = 0;
     for (const [name, use] of Object.entries(uses)) {
       const controller = new AbortController();
-      const get = (file) => fetch(file + "?" + requests++, { signal: controller.signal });
+      const get = (file) => fetch(file + "?v=" + requests++, { signal: controller.signal });
       seen[name] = await outcome(use(get, (reason) => controller.abort(reason)));
     }
     window.seen = seen;

@@ -34,27 +34,34 @@ async function stage(t: TestContext, bytes: Uint8Array, peersEnd = bytes.length)
     fetchListed: async () => undefined,
   };
   const tab = { engine, report: () => undefined };
-  const worker = { isControlled: true, cached: () => undefined };
+  const downloaded: string[] = [];
+  const worker = {
+    isControlled: true,
+    cached: () => undefined,
+    downloaded: (url: string) => downloaded.push(url),
+  };
   const decided = transfer(download, { tab, worker, storeBytes: sizeBytes } as unknown as Leading);
-  return { network, download, decided, resume: resumed.resolve };
+  return { network, download, decided, downloaded, resume: resumed.resolve };
 }
 
 test("a slow response is not cancelled for peers that lack its last byte", async (t) => {
   const bytes = bytesOf(140 * PIECE_BYTES);
-  const { network, download, decided, resume } = await stage(t, bytes, bytes.length - 1);
+  const { network, download, decided, downloaded, resume } = await stage(t, bytes, bytes.length - 1);
   await sleep(10_000);
   resume();
   assert.ok(Buffer.from(await bytesIn(download.response)).equals(bytes));
   await decided;
   assert.deepEqual([download.isTransferred, network.requests.length], [false, 1]);
+  assert.deepEqual(downloaded, [VIDEO], "all of it has matched the hashes, which confirms its headers");
 });
 
 test("if the engine fails after a takeover, the origin continues the file", async (t) => {
-  const { network, download, decided, resume } = await stage(t, VIDEO_BYTES);
+  const { network, download, decided, downloaded, resume } = await stage(t, VIDEO_BYTES);
   await decided;
   resume();
   assert.deepEqual(await bytesIn(download.response), VIDEO_BYTES);
   assert.equal(network.requests[1]?.range, `bytes=${download.receivedBytes}-`);
+  assert.deepEqual(downloaded, [], "nothing has verified that rest");
 });
 
 test("if the engine fails after a takeover, the origin continues no other version", async (t) => {

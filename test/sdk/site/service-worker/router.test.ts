@@ -69,3 +69,16 @@ test("peers can continue a player's response if its file has 4 MiB or more, what
   };
   assert.deepEqual([await play(4 * MIB - 1), await play(4 * MIB)], ["small", "large"]);
 });
+
+test("a script's small range of an unknown file goes the browser's own way, unless the site waits for peers", async (t) => {
+  const { router } = await openRouter(t);
+  const leader = { hasPeers: true, waitsForPeers: false };
+  t.mock.method(router.leaders, "get", () => leader);
+  t.mock.method(Responder.prototype, "get", async () => ({ response: new Response(), isSynthetic: true }));
+  const isHandled = (range: string | null) =>
+    router.respond({ request: new Request(VIDEO), clientId: "a" } as never, { url: VIDEO, range }) !==
+    undefined;
+  assert.deepEqual([isHandled(null), isHandled("bytes=0-99999")], [true, false]);
+  leader.waitsForPeers = true;
+  assert.equal(isHandled("bytes=0-99999"), true);
+});

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isFresh } from "#sdk/client/validation/confirmation.ts";
+import { isFresh, isKnownFresh } from "#sdk/client/validation/confirmation.ts";
 import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
+import { replaceFor } from "#test/support/client/replace-for.ts";
 import { listedOf, OTHER_BYTES, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
 const listed = await listedOf(VIDEO_BYTES);
@@ -34,4 +35,20 @@ for (const [what, headers, seconds, expected] of [
     const said = new Headers(Object.entries(headers));
     const head = { root: listed.root, isListed: true, isCached: false, headers: [...said], saidAt: NOW };
     assert.equal(isFresh(head, NOW + seconds * 1000), expected);
+  });
+
+const DAY = { "cache-control": "max-age=86400" };
+for (const [what, headers, seconds, expected] of [
+  ["with only a max-age", DAY, 1, false],
+  ["whose Age is exposed", { ...DAY, age: "100" }, 1, true],
+  ["before it expires", { ...DAY, expires: ago(-60) }, 59, true],
+  ["after it expires", { ...DAY, expires: ago(-60) }, 60, false],
+  ["that expires long after its max-age", { ...DAY, expires: ago(-2 * 86_400) }, 1, false],
+  ["whose file is younger than its max-age", { ...DAY, "last-modified": ago(86_000) }, 399, true],
+  ["whose file is older than its max-age", { ...DAY, "last-modified": ago(86_000) }, 400, false],
+] as const)
+  test(`a CDN's response ${what} is ${expected ? "fresh" : "probed"}`, (t) => {
+    replaceFor(t, globalThis, { location: new URL("https://site.example/"), origin: "https://site.example" });
+    const head = { headers: Object.entries(headers), saidAt: NOW };
+    assert.equal(isKnownFresh(head, "https://cdn.example/a.bin", NOW + seconds * 1000), expected);
   });
