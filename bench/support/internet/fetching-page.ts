@@ -6,8 +6,8 @@ export function fetching(sizeBytes: number): (url: string) => string {
   return (url) => `<script>${fetchScript(url, sizeBytes)}</script>`;
 }
 
-export function fetchScript(url: string, sizeBytes: number): string {
-  return `void fetch("${url}").then((response) => response.arrayBuffer()).then(({ byteLength }) => {
+export function fetchScript(url: string, sizeBytes: number, fetch = "fetch"): string {
+  return `void ${fetch}("${url}").then((response) => response.arrayBuffer()).then(({ byteLength }) => {
     window.doneMs = byteLength === ${sizeBytes} && performance.now();
   });`;
 }

@@ -47,9 +47,18 @@ async function measureCell(stage: InternetStage, { browser, size }: ReturnCell):
     });
 
   await withLiftedLinks(stage, [plain.home, rivulet.home, holder.home], async () => {
-    await Promise.all([site.addHolders(1), isCacheable && visit(plain, "plain")]);
-    await inNewTab(rivulet, sizeBytes, (page) => fillStore(page, site, sizeBytes));
+    const fill = (fetch: string) =>
+      inNewTab(rivulet, sizeBytes, (page) => fillStore(page, site, sizeBytes, fetch));
+    if (isCacheable) {
+      await Promise.all([site.addHolders(1), visit(plain, "plain")]);
+      await fill("fetch");
+    } else {
+      // From the origin, before there is a peer: that would take minutes, and the HTTP cache keeps nothing anyway.
+      await fill("Rivulet.current.fetch");
+      await site.addHolders(1);
+    }
   });
+  console.log(`  ${browser}, ${size}: the store has the file`);
   const [plainBefore, filledBytes] = [site.sentBytes(plain.home), site.sentBytes(rivulet.home)];
 
   const plainTimes: number[] = [];
@@ -75,12 +84,12 @@ async function measureCell(stage: InternetStage, { browser, size }: ReturnCell):
   };
 }
 
-/** Loads the file from the holder through the Service Worker, so that the store has it and the HTTP cache does not. */
-async function fillStore(page: Page, site: PreparedPage, sizeBytes: number): Promise<void> {
+/** Puts the file into the store, and not into the HTTP cache. `fetch`: the page's function that loads it. */
+async function fillStore(page: Page, site: PreparedPage, sizeBytes: number, fetch: string): Promise<void> {
   await page.goto(site.urlOf("patient"));
   await page.waitForFunction("window.Rivulet?.current");
   if (!(await page.evaluate("Rivulet.controlled"))) throw new Error("No Service Worker controls the page.");
-  await page.evaluate(fetchScript(site.fileUrl, sizeBytes));
+  await page.evaluate(fetchScript(site.fileUrl, sizeBytes, fetch));
   await doneMs(page);
   // The response does not wait for the disk.
   await numberIn(page, `navigator.storage.estimate().then(({ usage }) => usage >= ${sizeBytes})`);
