@@ -1,4 +1,4 @@
-import { type Browser, launch, type Page } from "puppeteer-core";
+import { type Browser, type CDPSession, launch, type Page } from "puppeteer-core";
 import { CHROMIUM_ARGS, program } from "../../../scripts/setup/programs.ts";
 import { IN_PARALLEL } from "../../../test/support/chromium.ts";
 import { closeOrKill } from "../../../test/support/close-or-kill.ts";
@@ -73,7 +73,9 @@ export class Visitor implements ProfileVisitor {
 
   /** A tab of the browser's profile, whose HTTP cache is on disk. That of `newTab` is in memory, and refuses large files. */
   async newProfileTab(): Promise<Page> {
-    return (await watchedPage(this.#browser.defaultBrowserContext())).page;
+    const { page } = await watchedPage(this.#browser.defaultBrowserContext());
+    await leaveWorkersAlone(page);
+    return page;
   }
 
   async stopServiceWorkers(tab: Page): Promise<void> {
@@ -102,4 +104,13 @@ export class Visitor implements ProfileVisitor {
       },
     };
   }
+}
+
+/** Puppeteer pauses each worker that starts until it has attached to it, which no visitor's browser does. */
+async function leaveWorkersAlone(page: Page): Promise<void> {
+  const session = (page as Page & { _client(): CDPSession })._client();
+  const attach = { autoAttach: true, waitForDebuggerOnStart: true, flatten: true };
+  const filter = [{ type: "page", exclude: true }, { type: "service_worker", exclude: true }, {}];
+  await session.connection()?.send("Target.setAutoAttach", { ...attach, filter });
+  await session.send("Target.setAutoAttach", { autoAttach: false, waitForDebuggerOnStart: false });
 }
