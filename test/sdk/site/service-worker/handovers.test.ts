@@ -4,17 +4,20 @@ import { type Handover, Handovers } from "#sdk/site/service-worker/handovers.ts"
 
 const FILE = "https://site.example/a.bin";
 
-test("a page gets the record of its own latest response, of that version, and only for a while", (t) => {
+test("a page gets the record of its own latest response once that has its headers, and only for a while", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const handovers = new Handovers();
-  const handover = { version: "1" } as Handover;
-  handovers.offer("a", FILE, handover);
-  assert.equal(handovers.get("a", FILE, "1"), handover);
-  assert.equal(handovers.get("b", FILE, "1"), undefined);
-  assert.equal(handovers.get("a", FILE, "2"), undefined);
-  handovers.offer("a", FILE, undefined);
-  assert.equal(handovers.get("a", FILE, "1"), undefined);
-  handovers.offer("a", FILE, handover);
+  const handover = {} as Handover;
+  const responding = Promise.withResolvers<{ handover: Handover }>();
+  handovers.offer("a", FILE, responding.promise);
+  const asked = handovers.get("a", FILE);
+  responding.resolve({ handover });
+  assert.equal(await asked, handover);
+  assert.equal(await handovers.get("b", FILE), undefined);
   t.mock.timers.tick(10_000);
-  assert.equal(handovers.get("a", FILE, "1"), undefined);
+  assert.equal(await handovers.get("a", FILE), undefined);
+
+  handovers.offer("a", FILE, responding.promise);
+  handovers.offer("a", FILE, Promise.reject(new TypeError()));
+  assert.equal(await handovers.get("a", FILE), undefined);
 });

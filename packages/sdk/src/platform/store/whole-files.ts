@@ -3,7 +3,7 @@ import { toHex } from "../../base/bytes.ts";
 import { BrowserQuota } from "./browser-quota.ts";
 import { FILE, type IndexEntry, indexKey, REFUSAL, recordsUnder } from "./indexeddb-records.ts";
 import { locatePieces, type PieceLocation, readJoinedPiece } from "./joined-pieces.ts";
-import { readPieces, store } from "./listed-files.ts";
+import { hasPieces, readPieces, store } from "./listed-files.ts";
 
 /*
  * The records of complete files, as the Service Worker reads and writes them. Browsers read one Blob several times as fast
@@ -44,6 +44,7 @@ export async function findPieces(hashes: readonly string[]): Promise<(Uint8Array
 
 /** The keys of the records that have these pieces; undefined if one is missing. Their bytes are not read. */
 export async function recordsWith(hashes: readonly string[]): Promise<ReadonlySet<string> | undefined> {
+  if (await hasPieces(hashes)) return new Set(hashes);
   const locations = await joinedPieces();
   const files = hashes.map((hash) => locations.get(hash)?.[0]);
   const stored = await store("readonly", (records) => storedAmong(records, new Set([...hashes, ...files])));

@@ -1,5 +1,5 @@
 import { attempt } from "../../base/attempt.ts";
-import { second } from "../../base/time.ts";
+import { minute } from "../../base/time.ts";
 import { pageNotes } from "../../client/page-notes.ts";
 import { reportLargeLoad } from "../../page/large-loads.ts";
 import { hasRivuletName } from "../../page/tag/service-worker-name.ts";
@@ -7,9 +7,6 @@ import { keyOf, pageUrl, parseUrl } from "../../platform/urls.ts";
 import type { Bypass } from "../../protocol/advice/file-advice.ts";
 import type { LargeFileReply, Named } from "../service-worker/messages.ts";
 import { callServiceWorker } from "../service-worker-call.ts";
-
-/** A Service Worker that is busy or has died does not reply. */
-const REPLY_TIMEOUT_MS = second / 4;
 
 /** The files that the tag of `rivulet-early.js` names. That script leaves all other requests and elements alone. */
 export class LargeFiles {
@@ -35,11 +32,13 @@ export class LargeFiles {
     return this.#names.some((name) => (name.endsWith("/") ? path?.startsWith(name) : path === name));
   }
 
-  /** What the Service Worker knows of a file; undefined if none replies. `version`: that of the page's response. */
-  async ask(url: string, version?: string): Promise<LargeFileReply | undefined> {
+  /**
+   * What the Service Worker knows of a file; undefined if none replies. If it is responding to this page's request for the file,
+   * it replies when that has its headers.
+   */
+  async ask(url: string): Promise<LargeFileReply | undefined> {
     const worker = ownServiceWorker();
-    const message = { rivulet: "large", url, version, ...this.named } as const;
-    return worker && callServiceWorker(worker, message, REPLY_TIMEOUT_MS);
+    return worker && callServiceWorker(worker, { rivulet: "large", url, ...this.named }, minute);
   }
 }
 

@@ -1,35 +1,36 @@
 import { second } from "../../base/time.ts";
-import type { WholeFile } from "../../bodies/whole-file.ts";
 import { keyOf } from "../../platform/urls.ts";
+import type { ServedFile } from "./messages.ts";
 
 /** The record that a response's body is read from. A page reads it in half the time that the body takes to get there. */
 export interface Handover {
-  readonly file: WholeFile;
-  /** That of the response. */
-  readonly version: string;
+  readonly file: ServedFile;
   /** The page has cancelled the body. Firefox would not tell its source. */
   readonly taken: () => void;
 }
 
-/** A page asks as soon as it has the headers. A Blob that is held keeps its space on disk. */
+/** A page asks as it sends its request. A Blob that is held keeps its space on disk. */
 const OFFER_MS = 10 * second;
 
 /** What `rivulet-early.js` may take over of the latest response to each of its page's URLs. */
 export class Handovers {
-  readonly #offers = new Map<string, Handover>();
+  readonly #offers = new Map<string, Promise<Handover | undefined>>();
 
-  /** Call it for each response, with undefined for one that is no record. */
-  offer(pageId: string, url: string, handover: Handover | undefined): void {
+  /** Call it as a response is begun. */
+  offer(pageId: string, url: string, responding: Promise<{ readonly handover?: Handover }>): void {
     const key = offerKey(pageId, url);
-    if (!handover) return void this.#offers.delete(key);
-    this.#offers.set(key, handover);
-    setTimeout(() => this.#offers.get(key) === handover && this.#offers.delete(key), OFFER_MS);
+    const offer = responding.then(
+      ({ handover }) => handover,
+      () => undefined,
+    );
+    const withdraw = () => this.#offers.get(key) === offer && this.#offers.delete(key);
+    this.#offers.set(key, offer);
+    void offer.then((handover) => (handover ? setTimeout(withdraw, OFFER_MS) : withdraw()));
   }
 
-  /** `version`: that of the page's response, which need not be the latest. */
-  get(pageId: string, url: string, version: string): Handover | undefined {
-    const offer = this.#offers.get(offerKey(pageId, url));
-    return offer?.version === version ? offer : undefined;
+  /** Settles when that response has its headers. */
+  async get(pageId: string, url: string): Promise<Handover | undefined> {
+    return this.#offers.get(offerKey(pageId, url));
   }
 }
 

@@ -279,7 +279,7 @@ export class Responder {
       stored.skip();
       stop.abort();
     };
-    return { ...served, handover: { file, version: versionOf(served.response.headers), taken } };
+    return { ...served, handover: { file: { ...file, version: versionOf(served.response.headers) }, taken } };
   }
 }
 

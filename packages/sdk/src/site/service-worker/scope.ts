@@ -23,7 +23,7 @@ interface ExtendableEvent extends Event {
 
 interface InstallEvent extends ExtendableEvent {
   /** Not in every browser. */
-  addRoutes?(rule: { readonly condition: object; readonly source: string }): Promise<void>;
+  addRoutes?(rules: readonly { readonly condition: object; readonly source: string }[]): Promise<void>;
 }
 
 interface ClientMessage extends ExtendableEvent {

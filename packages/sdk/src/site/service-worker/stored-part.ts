@@ -138,10 +138,11 @@ export async function isStored(listed: ListedFile, at: number): Promise<boolean>
   return (await storedPart(listed, { start: at, end: at + 1 }, () => undefined)) !== undefined;
 }
 
-/** A store that has the first and the last piece most likely has all. */
+/** A store that has the first and the last piece most likely has all. Their bytes are not read. */
 export async function seemsStored(listed: ListedFile, { start, end }: ByteRange): Promise<boolean> {
   if (await wholeFileOf(listed)) return true;
-  return !(await Promise.all([isStored(listed, start), isStored(listed, end - 1)])).includes(false);
+  const ends = [start, end - 1].flatMap((at) => namesOf(listed, Math.floor(at / listed.pieceBytes), 1));
+  return (await inTime(recordsWith(ends))) !== undefined;
 }
 
 /** Exact, because a player that has begun may have loaded just a file's two ends. */
