@@ -12,7 +12,7 @@ test("a page keeps 24 MiB of all its downloads together, and with more needs its
   forget();
   t.after(forget);
   const reported: string[] = [];
-  t.after(watchLargeLoads((url, kind) => kind === "needs-engine" && reported.push(url)));
+  t.after(watchLargeLoads((url, _, needsEngine) => needsEngine && reported.push(url)));
   const kept = new KeptDownloads();
   const add = (url: string, byteLength: number) =>
     kept.add({

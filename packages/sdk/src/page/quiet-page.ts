@@ -1,3 +1,4 @@
+import { sleep } from "../platform/timers.ts";
 import { watchLargeLoads } from "./large-loads.ts";
 
 /** Asks the Service Worker for a message once a large download has begun after this time, in ms since 1970. */
@@ -6,7 +7,24 @@ export interface ReturnedMessage {
   readonly at: number;
 }
 
-/** Only a Service Worker sees the downloads of Web Workers, and of a page without the early script. Returns a function that stops it. */
+export function pageLoaded(): Promise<unknown> {
+  return new Promise((resolve) =>
+    document.readyState === "complete" ? resolve(0) : addEventListener("load", resolve),
+  );
+}
+
+/** Resolves this long after `load`, and after the end of the large downloads that have begun by then. */
+export async function pageQuiet(ms: number): Promise<void> {
+  const waits = [pageLoaded().then(() => sleep(ms))];
+  const stop = watchLargeLoads((_, isSlow) => waits.push(isSlow(0).then(() => sleep(ms))));
+  for (const wait of waits) await wait;
+  stop();
+}
+
+/**
+ * Only a Service Worker sees the downloads of Web Workers, and of a page without the early script. Returns a function that
+ * stops it.
+ */
 export function onLargeDownload(listener: () => void, serviceWorker: ServiceWorker | undefined): () => void {
   if (serviceWorker) {
     const { port1, port2 } = new MessageChannel();
@@ -14,11 +32,5 @@ export function onLargeDownload(listener: () => void, serviceWorker: ServiceWork
     port1.onmessage = listener;
     serviceWorker.postMessage(message, [port2]);
   }
-  return watchLargeLoads((_, kind) => kind === "local" || listener());
-}
-
-/** Calls it at once if the page has loaded. */
-export function onLoad(listener: () => void): void {
-  if (document.readyState === "complete") listener();
-  else addEventListener("load", listener);
+  return watchLargeLoads(async (_, isSlow) => (await isSlow(Number.POSITIVE_INFINITY)) && listener());
 }

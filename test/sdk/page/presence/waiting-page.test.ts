@@ -145,7 +145,7 @@ for (const [what, path, options, uploads, wakes] of [
 ] as const)
   test(`a file that only an engine can keep ${what}`, async (t) => {
     const { joined, receive, events } = await open(t, options, { isWelcomed: false });
-    reportLargeLoad(SITE + path, "needs-engine");
+    reportLargeLoad(SITE + path, async () => false, true);
     await joined("b");
     assert.equal(events.wakes, 0);
     await receive({ type: "welcome", policy: { ...OPEN_POLICY, uploads } });

@@ -14,7 +14,10 @@ import { replaceFor } from "#test/support/client/replace-for.ts";
 import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 
 const FILE = "https://site.example/a.bin";
-const LOAD_MS = 500;
+const MANIFEST = Buffer.from(JSON.stringify({ resources: [{ path: "a.bin", size: 5e6, root: "AA" }] }));
+const LOAD_MS = 300;
+/** A download that ends after this time, and that peers could not have taken over. */
+const fast = (ms: number) => () => sleep(ms).then(() => false);
 
 /** A site's page, whose `load` comes after `LOAD_MS`. Its server names another visitor in reply to each announce. */
 async function open(t: TestContext, isReturn: boolean, own: Pick<GivenOptions, "prefetchBytes"> = {}) {
@@ -30,10 +33,11 @@ async function open(t: TestContext, isReturn: boolean, own: Pick<GivenOptions, "
       localStorage: undefined,
       navigator: { userAgent: "" },
     },
+    location: new URL(FILE),
     addEventListener: events.addEventListener.bind(events),
     removeEventListener() {},
     document: { querySelectorAll: () => [] },
-    fetch: async () => Response.json({ resources: [] }),
+    fetch: async () => ({ url: "", headers: new Headers(), arrayBuffer: async () => MANIFEST }),
     WebSocket: class {
       readyState = 1;
       onmessage?: (event: { data: string }) => unknown;
@@ -73,15 +77,31 @@ async function open(t: TestContext, isReturn: boolean, own: Pick<GivenOptions, "
   return { times, receive: (message: object) => receive(message) };
 }
 
-test("a first page connects at once, and loads the engine for a peer", async (t) => {
+test("a first page connects at once, and loads the engine for a peer half a second after load", async (t) => {
   const { times } = await open(t, false);
   await sleep(10_000);
-  assert.deepEqual(times, { socket: 0, engine: 0 });
+  assert.deepEqual(times, { socket: 0, engine: LOAD_MS + 500 });
+});
+
+test("it also waits for the end of a download that is too fast for peers", async (t) => {
+  const { times } = await open(t, false);
+  await sleep(700);
+  const download = sleep(1500).then(() => false);
+  reportLargeLoad(FILE, () => download);
+  await sleep(10_000);
+  assert.equal(times.engine, 700 + 1500 + 500);
+});
+
+test("it does not wait for a slow one, nor for load", async (t) => {
+  const { times } = await open(t, false);
+  reportLargeLoad(FILE, (bytes) => sleep(200).then(() => bytes === 5e6));
+  await sleep(10_000);
+  assert.equal(times.engine, 200);
 });
 
 test("a return connects two seconds after load, also if it reads a large file from the device", async (t) => {
   const { times } = await open(t, true);
-  reportLargeLoad(FILE, "local");
+  reportLargeLoad(FILE, fast(0));
   await sleep(10_000);
   assert.deepEqual(times, { socket: LOAD_MS + 2000, engine: LOAD_MS + 2000 });
 });
@@ -94,10 +114,11 @@ test("a return connects as soon as a large download begins", async (t) => {
   assert.deepEqual(times, { socket: 100, engine: 100 });
 });
 
-test("a page that prefetches nothing loads the engine for a peer only once it has a large download", async (t) => {
+test("a page that prefetches nothing loads the engine for a peer only once it has a slow download", async (t) => {
   const { times } = await open(t, false, { prefetchBytes: 0 });
+  reportLargeLoad(FILE, fast(1000), true);
   await sleep(10_000);
-  assert.deepEqual({ ...times }, { socket: LOAD_MS + 2000 });
+  assert.deepEqual({ ...times }, { socket: 0 });
   reportLargeLoad(FILE);
   await sleep(1000);
   assert.equal(times.engine, 10_000);

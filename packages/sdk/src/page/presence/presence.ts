@@ -54,6 +54,8 @@ export interface WaitingEvents {
   explain(cause: BlockingCause): void;
   /** The page wants no peer, but wakes for one that wants it. */
   isIdle?(): boolean;
+  /** It has a download that peers could take over. */
+  needPeers?(): void;
 }
 
 /** For a page that cannot use peers, and connects only to report. */

@@ -3,7 +3,8 @@ import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { observeTimings, type Timing } from "../../platform/loads.ts";
 import { within } from "../../platform/timers.ts";
-import { watchLargeLoads } from "../large-loads.ts";
+import { isCrossOrigin } from "../../platform/urls.ts";
+import { type IsSlow, watchLargeLoads } from "../large-loads.ts";
 import { tabsName, watchPageAway } from "../site-tabs.ts";
 import { PageSwarms } from "./page-swarms.ts";
 import { heldLocks, type OriginOnly, Presence, type WaitingEvents } from "./presence.ts";
@@ -33,6 +34,7 @@ export class WaitingPage {
   declare readonly presence: Presence;
   declare readonly swarms: PageSwarms;
   readonly #events: WaitingEvents;
+  readonly #prefetches: boolean;
   readonly #stopped = new AbortController();
   /** Settles when all that the page has loaded so far is announced. */
   #joined: Promise<unknown>;
@@ -45,6 +47,7 @@ export class WaitingPage {
     const presence = new Presence(options, events, originOnly);
     const enter = () => this.#enter(site && tabsName(options));
     this.#events = events;
+    this.#prefetches = options.prefetchBytes !== 0;
     this.presence = presence;
     this.swarms = new PageSwarms(options, (...joined) => presence.join(...joined));
     const start = async () => {
@@ -108,10 +111,10 @@ export class WaitingPage {
       if (swarms.lists(name) && !swarms.title) void this.#joinFile(name, decodedBodySize);
     };
     const unobserve = observeTimings(onTiming, { buffered: true });
-    const unwatch = watchLargeLoads((url, kind) => {
+    const unwatch = watchLargeLoads((url, isSlow, needsEngine) => {
       if (!swarms.lists(url)) return;
       void this.#joinFile(url);
-      if (kind === "needs-engine") void this.#wakeToKeep(url);
+      void this.#onLargeLoad(url, isSlow, needsEngine);
     });
     return () => {
       unobserve();
@@ -125,12 +128,17 @@ export class WaitingPage {
     if (swarm && !this.isStopped) this.presence.joinFile(swarm);
   }
 
-  /** Storing a file is worth an engine only if a peer could get it. The server's policy comes with its welcome. */
-  async #wakeToKeep(url: string): Promise<void> {
+  async #onLargeLoad(url: string, isSlow: IsSlow, needsEngine = false): Promise<void> {
     const { presence } = this;
     const file = await this.swarms.servedFile(url);
+    if (!file) return;
+    // A page that prefetches nothing would load the engine for this file alone, which the HTTP cache can give to a later peer.
+    const isKept = needsEngine && (this.#prefetches || isCrossOrigin(url));
+    if (!isKept && !(await isSlow(file.sizeBytes))) return;
+    this.#events.needPeers?.();
+    // Storing a file is worth an engine only if a peer could get it. The server's policy comes with its welcome.
     await this.#until(() => presence.welcome);
-    if (file && presence.seeds) this.#events.wake();
+    if (needsEngine && presence.seeds) this.#events.wake();
   }
 
   async #until(holds: () => unknown): Promise<void> {

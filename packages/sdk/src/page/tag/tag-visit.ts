@@ -64,7 +64,7 @@ export class TagVisit extends Visit {
 
   /** The browser's own HLS player is shared through the Service Worker alone. */
   playsNatively(video: HTMLVideoElement): void {
-    if (this.#hasServiceWorker) this.wake();
+    if (this.hasServiceWorker) this.wake();
     else if (!isBackground(video) && servedResources(this.options)(video.currentSrc))
       this.explain({ is: "native-playback" });
   }
@@ -80,7 +80,7 @@ export class TagVisit extends Visit {
     const { scripts, options } = this;
     // A viewer has no files to seed, no elements to serve and no links to prefetch.
     const isViewer =
-      (this.hasPlayer || options.seedWatched) && !options.manifest && !this.#hasServiceWorker && !this.ipfs;
+      (this.hasPlayer || options.seedWatched) && !options.manifest && !this.hasServiceWorker && !this.ipfs;
     const loading = scripts.load(isViewer ? "viewer" : "site");
     // Each would cost another round trip behind the page's own files. The engine worker finds its script in the HTTP cache.
     if (!isViewer) scripts.preload("core");
@@ -92,10 +92,6 @@ export class TagVisit extends Visit {
       ? new (script as ViewerScript).Viewer(this, measuring)
       : new (script as SiteScript).Site(this);
     return this.tabPage.page;
-  }
-
-  get #hasServiceWorker(): boolean {
-    return (this.siteOptions.worker ?? "off") !== "off";
   }
 }
 

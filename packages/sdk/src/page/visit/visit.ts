@@ -3,6 +3,7 @@ import {
   BEGIN_MS,
   engineBufferMs,
   engineLoadMs,
+  FIRST_PAGE_QUIET_MS,
   FIRST_SEGMENT_MS,
   fixedWaitMs,
   LAZY_START_MS,
@@ -27,14 +28,15 @@ import type { BaseRivulet, PageVisit } from "../base-rivulet.ts";
 import type { BlockingCause } from "../blocking-cause.ts";
 import { firstFrames } from "../first-frames.ts";
 import { WaitingPage, type WaitingSite } from "../presence/waiting-page.ts";
-import { onLargeDownload, onLoad } from "../quiet-page.ts";
+import { onLargeDownload, pageLoaded, pageQuiet } from "../quiet-page.ts";
 import { VisitState } from "./visit-state.ts";
 
 /**
  * Decides when an instance loads its engine, and stands in for it until then. A script tag and a module differ in `open`.
  *
  * A visit has three moments. At `start` it does only what a player's first request needs. After that request it connects to the
- * signaling server. After the first frame it loads further scripts.
+ * signaling server. After the first frame it loads further scripts. A site's page without a player goes by its own loading
+ * instead: a return connects once it is quiet, and a first page wants peers from then on.
  */
 export abstract class Visit extends VisitState implements PageVisit {
   /** Set while the page could share. */
@@ -52,7 +54,8 @@ export abstract class Visit extends VisitState implements PageVisit {
   readonly #rested = deferred();
   /** How long its scripts would take at the segments' rate. Another host may share their bottleneck. */
   #engineLoadMs = 0;
-  #needsPeers = false;
+  /** The page has no player, no slow download, and nothing to prefetch yet. So it loads the engine only if a peer asks. */
+  #isIdle = false;
   /** The visitor has been on the site before, and has its files. */
   declare readonly isReturn: boolean | undefined;
   /** Rejects where the browser or the options let the page share nothing. */
@@ -249,35 +252,35 @@ export abstract class Visit extends VisitState implements PageVisit {
     return this.siteOptions.engineStart === "lazy" || this.waiting !== undefined;
   }
 
-  /**
-   * `waitFor` gets that of a player's library. A first page with files has no such request to wait for, but a return has most
-   * of its files already, and would only be slowed down.
-   */
+  /** `waitFor` gets that of a player's library. A page with files has no such request to wait for. */
   #awaitFirstRequest(): void {
+    const { options, siteOptions, isReturn } = this;
     const { resolve } = this.#begun;
     const { signal } = this.page;
     const onLoadStart = () => {
       for (const { currentSrc } of document.querySelectorAll("video"))
         if (currentSrc.startsWith("http")) this.#needPeers();
     };
-    const beginLater = () => void setTimeout(resolve, BEGIN_MS);
+    this.#isIdle = this.hasServiceWorker;
     listen(globalThis, "loadstart", onLoadStart, { capture: true, until: signal });
     onLoadStart();
-    if (!this.options.manifest && !this.siteOptions.worker) return beginLater();
-    signal.addEventListener("abort", onLargeDownload(this.#needPeers, this.waitingSite?.serviceWorker));
-    if (this.isReturn || this.#isIdle) onLoad(beginLater);
+    if (!options.manifest && !siteOptions.worker) return void setTimeout(resolve, BEGIN_MS);
+    if (isReturn)
+      signal.addEventListener("abort", onLargeDownload(this.#needPeers, this.waitingSite?.serviceWorker));
     else resolve();
+    void pageQuiet(isReturn ? BEGIN_MS : FIRST_PAGE_QUIET_MS).then(
+      options.prefetchBytes === 0 ? resolve : this.#needPeers,
+    );
   }
 
   readonly #needPeers = (): void => {
     this.#begun.resolve();
     if (this.#isIdle) this.waiting?.presence.announceAll();
-    this.#needsPeers = true;
+    this.#isIdle = false;
   };
 
-  /** The page prefetches nothing and has begun no download, so it loads the engine only for another visitor's sake. */
-  get #isIdle(): boolean {
-    return this.options.prefetchBytes === 0 && Boolean(this.siteOptions.worker) && !this.#needsPeers;
+  protected get hasServiceWorker(): boolean {
+    return (this.siteOptions.worker ?? "off") !== "off";
   }
 
   #wait(): void {
@@ -291,7 +294,7 @@ export abstract class Visit extends VisitState implements PageVisit {
     const mayConnect = Promise.all([this.#checked, this.#begun.promise]);
     const waiting = new WaitingPage(
       this.options,
-      { wake, rest, explain, isIdle: () => this.#isIdle },
+      { wake, rest, explain, isIdle: () => this.#isIdle, needPeers: this.#needPeers },
       { mayConnect, site: this.waitingSite },
     );
     this.waiting = waiting;
@@ -307,7 +310,7 @@ export abstract class Visit extends VisitState implements PageVisit {
       startPlugin("waiting-reports").catch(wake);
       if (this.options.seedWatched) startPlugin("watched").catch(warnInConsole);
     };
-    onLoad(startPlugins);
+    void pageLoaded().then(startPlugins);
   }
 
   #wakeAfterFirstFrame(): void {

@@ -1,5 +1,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
+import { isWorthCancelling } from "../../bodies/cancelling.ts";
 import type { BodyPart } from "../../bodies/resumable-body.ts";
 import { abortReason, throwIfAborted } from "../../platform/abort.ts";
 import { abortable, sleep } from "../../platform/timers.ts";
@@ -9,6 +11,10 @@ import { ResponseRate } from "./response-rate.ts";
 /** How far the origin's response is read ahead of the page. */
 const MAX_UNREAD_BYTES = 24 * MIB;
 const READ_AHEAD_PAUSE_MS = 100;
+/** A shorter sample would be mostly slow start. */
+const RATE_SAMPLE_MS = 200;
+/** No peer is connected sooner after the engine has begun to load. */
+const ENGINE_START_MS = 500;
 
 const BODY_READERS = ["arrayBuffer", "blob", "bytes", "formData", "json", "text"].filter(
   (name) => name in Response.prototype,
@@ -78,6 +84,17 @@ export class Download {
   /** What the origin would sustain without Rivulet. */
   get bytesPerSecond(): number {
     return this.#rate.bytesPerSecond(this.#endedAt ?? performance.now());
+  }
+
+  /** See `IsSlow`. */
+  async isSlow(sizeBytes: number): Promise<boolean> {
+    for (;;) {
+      await sleep(RATE_SAMPLE_MS);
+      if (!this.isOpen) return false;
+      const { receivedBytes, bytesPerSecond } = this;
+      const bytesUntilPeers = (bytesPerSecond * ENGINE_START_MS) / second;
+      if (isWorthCancelling(sizeBytes - receivedBytes - bytesUntilPeers, bytesPerSecond)) return true;
+    }
   }
 
   /** Reads the origin's response however slowly the page does, as the browser's own buffer would. */

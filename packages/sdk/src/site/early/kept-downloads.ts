@@ -68,7 +68,8 @@ export class KeptDownloads {
     this.#fullSince ??= performance.now();
     const isTimedOut = performance.now() > this.#fullSince + ENGINE_TIMEOUT_MS;
     for (const download of this.#downloads) {
-      if (!this.#reported.has(download)) reportLargeLoad(download.request.url, "needs-engine");
+      if (!this.#reported.has(download))
+        reportLargeLoad(download.request.url, (bytes) => download.isSlow(bytes), true);
       this.#reported.add(download);
       // One that is open may still be continued by peers.
       if (isTimedOut && !download.isOpen) download.close();
