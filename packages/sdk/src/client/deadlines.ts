@@ -131,7 +131,7 @@ export function liveWindowMs({ windowMs }: Playback): number {
 
 /** A page without files connects to the signaling server after its player's first request, or after this time. */
 export const BEGIN_MS = 2 * second;
-/** A page decodes and draws what it has loaded. A longer wait would shorten the time for prefetching. */
+/** After `load`, a page still runs and draws what it has loaded. A longer wait would shorten the time for prefetching. */
 export const FIRST_PAGE_QUIET_MS = 500;
 
 /** A lazy start waits no longer for a player to get ahead of playback: the bandwidth may be too low for that. */

@@ -1,4 +1,3 @@
-import { sleep } from "../platform/timers.ts";
 import { watchLargeLoads } from "./large-loads.ts";
 
 /** Asks the Service Worker for a message once a large download has begun after this time, in ms since 1970. */
@@ -11,14 +10,6 @@ export function pageLoaded(): Promise<unknown> {
   return new Promise((resolve) =>
     document.readyState === "complete" ? resolve(0) : addEventListener("load", resolve),
   );
-}
-
-/** Resolves this long after `load`, and after the end of the large downloads that have begun by then. */
-export async function pageQuiet(ms: number): Promise<void> {
-  const waits = [pageLoaded().then(() => sleep(ms))];
-  const stop = watchLargeLoads((_, isSlow) => waits.push(isSlow(0).then(() => sleep(ms))));
-  for (const wait of waits) await wait;
-  stop();
 }
 
 /**
