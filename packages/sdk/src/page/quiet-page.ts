@@ -1,4 +1,9 @@
+import { second } from "../base/time.ts";
+import { sleep } from "../platform/timers.ts";
 import { watchLargeLoads } from "./large-loads.ts";
+
+/** A page decodes, compiles or draws a large file for about this long, on all cores. */
+const DECODE_MS = second;
 
 /** Asks the Service Worker for a message once a large download has begun after this time, in ms since 1970. */
 export interface ReturnedMessage {
@@ -10,6 +15,14 @@ export function pageLoaded(): Promise<unknown> {
   return new Promise((resolve) =>
     document.readyState === "complete" ? resolve(0) : addEventListener("load", resolve),
   );
+}
+
+/** Resolves this long after `load`, or once the page has used the large downloads that have begun by then. */
+export async function pageQuiet(ms: number): Promise<void> {
+  const waits = [pageLoaded().then(() => sleep(ms))];
+  const stop = watchLargeLoads((_, isSlow) => waits.push(isSlow(0).then(() => sleep(DECODE_MS))));
+  for (const wait of waits) await wait;
+  stop();
 }
 
 /**

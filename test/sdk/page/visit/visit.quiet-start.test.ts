@@ -83,7 +83,16 @@ test("a first page connects at once, and loads the engine for a peer half a seco
   assert.deepEqual(times, { socket: 0, engine: LOAD_MS + 500 });
 });
 
-test("it does not wait for load if a download is slow", async (t) => {
+test("it also waits for the end of a download that is too fast for peers", async (t) => {
+  const { times } = await open(t, false);
+  await sleep(700);
+  const download = sleep(1500).then(() => false);
+  reportLargeLoad(FILE, () => download);
+  await sleep(10_000);
+  assert.equal(times.engine, 700 + 1500 + 1000);
+});
+
+test("it does not wait for a slow one, nor for load", async (t) => {
   const { times } = await open(t, false);
   reportLargeLoad(FILE, (bytes) => sleep(200).then(() => bytes === 5e6));
   await sleep(10_000);

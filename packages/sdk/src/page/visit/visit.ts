@@ -28,7 +28,7 @@ import type { BaseRivulet, PageVisit } from "../base-rivulet.ts";
 import type { BlockingCause } from "../blocking-cause.ts";
 import { firstFrames } from "../first-frames.ts";
 import { WaitingPage, type WaitingSite } from "../presence/waiting-page.ts";
-import { onLargeDownload, pageLoaded } from "../quiet-page.ts";
+import { onLargeDownload, pageLoaded, pageQuiet } from "../quiet-page.ts";
 import { VisitState } from "./visit-state.ts";
 
 /**
@@ -268,8 +268,9 @@ export abstract class Visit extends VisitState implements PageVisit {
     if (isReturn)
       signal.addEventListener("abort", onLargeDownload(this.#needPeers, this.waitingSite?.serviceWorker));
     else resolve();
-    const onQuiet = options.prefetchBytes === 0 ? resolve : this.#needPeers;
-    void pageLoaded().then(() => setTimeout(onQuiet, isReturn ? BEGIN_MS : FIRST_PAGE_QUIET_MS));
+    void pageQuiet(isReturn ? BEGIN_MS : FIRST_PAGE_QUIET_MS).then(
+      options.prefetchBytes === 0 ? resolve : this.#needPeers,
+    );
   }
 
   readonly #needPeers = (): void => {
