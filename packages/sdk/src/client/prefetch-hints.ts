@@ -22,6 +22,8 @@ export interface PrefetchSite {
   readCached(url: string): Promise<ArrayBuffer | undefined>;
   /** Whether this page has loaded the file from a mirror, where `readCached` cannot look. */
   wasMirrored?(url: string): boolean;
+  /** These files, which the HTTP cache does not have, are being fetched from peers. */
+  onFetching?(urls: readonly string[]): void;
   /** The store has these files of a page, or without a page those that the owner named. */
   onStored(page: string | undefined, urls: readonly string[]): void;
 }

@@ -84,6 +84,7 @@ export class Site implements TabPage {
         readCached: async (url) =>
           (await honoursOnlyIfCached(url)) ? this.#serviceWorker?.read(url) : undefined,
         wasMirrored: (url) => wasMirrored(url, visit.options),
+        onFetching: (urls) => this.#serviceWorker?.prefetching(urls),
         onStored: (page, urls) => this.#serviceWorker?.prefetched(page, urls),
       },
     });

@@ -6,9 +6,9 @@ import { type TestContext, test } from "node:test";
 import { MIB, toHex } from "#sdk/base/bytes.ts";
 import { hashOf } from "#sdk/bodies/piece-verifier.ts";
 import type { ByteRange } from "#sdk/client/response.ts";
-import { FILE } from "#sdk/platform/store/indexeddb-records.ts";
 import { gapEnd, isAllStored, storedPart } from "#sdk/site/service-worker/stored-part.ts";
 import { PIECE_BYTES, settled, sha256 } from "../../../support/client/sample.ts";
+import { fakeRecords } from "../../../support/site/fake-records.ts";
 import { bytesOfResponse } from "../../../support/site/relay.ts";
 import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
@@ -16,26 +16,7 @@ const listed = await listedOf(VIDEO_BYTES);
 const pieceAt = (piece: number) => VIDEO_BYTES.slice(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES);
 const END = VIDEO_BYTES.length;
 
-/** The part of IndexedDB that reads pieces, and what is stored, by the pieces' hashes. */
-const stored = new Map<string, unknown>();
-let transactions = 0;
-let reads = 0;
-const request = (result: unknown) => {
-  const made: { result: unknown; onsuccess?: () => void } = { result };
-  setImmediate(() => made.onsuccess?.());
-  return made;
-};
-const get = (key: string) => {
-  if (!key.startsWith(FILE)) reads++;
-  return request(stored.get(key));
-};
-const getKey = (key: string) => request(stored.has(key) ? key : undefined);
-const objectStore = () => ({ get, getKey });
-const transaction = () => {
-  transactions++;
-  return { objectStore };
-};
-Object.assign(globalThis, { indexedDB: { open: () => request({ transaction }) } });
+const { stored, counts } = fakeRecords();
 
 /** Stores these pieces, and the values of `wrong` in the place of others. */
 async function store(
@@ -46,7 +27,7 @@ async function store(
   const name = async (piece: number) => toHex(await sha256(pieceAt(piece)));
   for (const piece of pieces) stored.set(await name(piece), pieceAt(piece));
   for (const [piece, value] of Object.entries(wrong)) stored.set(await name(Number(piece)), value);
-  transactions = 0;
+  counts.transactions = 0;
   t.after(() => stored.clear());
 }
 
@@ -61,7 +42,7 @@ test("what is stored is read in one transaction, and counted as used", async (t)
   const found = await read({ start: 0, end: END });
   assert.deepEqual(found?.bytes, VIDEO_BYTES);
   assert.deepEqual(found?.used, [{ start: 0, end: END }]);
-  assert.equal(transactions, 1);
+  assert.equal(counts.transactions, 1);
   found?.part.cancel();
   assert.equal(found?.used.length, 1);
 });
@@ -122,23 +103,23 @@ async function openLarge(t: TestContext, damaged?: number) {
     if (piece === damaged) bytes[7] = (bytes[7] ?? 0) ^ 1;
     stored.set(toHex(hashOf(large, piece)), bytes);
   }
-  reads = 0;
+  counts.reads = 0;
   return (await storedPart(large, { start: 0, end: large.sizeBytes }, () => undefined)) ?? assert.fail();
 }
 
 test("a large file is read in few transactions, ahead of the page by at most 8 MiB", async (t) => {
   const part = await openLarge(t);
-  assert.equal(reads * large.pieceBytes, MIB);
+  assert.equal(counts.reads * large.pieceBytes, MIB);
   let position = 0;
   for (let bytes = await part.read(); bytes; bytes = await part.read()) {
     assert.ok(Buffer.from(bytes).equals(LARGE_BYTES.subarray(position, position + bytes.byteLength)));
     position += bytes.byteLength;
-    const aheadBytes = reads * large.pieceBytes - position;
+    const aheadBytes = counts.reads * large.pieceBytes - position;
     assert.ok(aheadBytes <= 8 * MIB, `${aheadBytes} bytes ahead`);
     assert.ok(aheadBytes > 0 || position === large.sizeBytes, `the disk is idle at ${position}`);
   }
   assert.equal(position, large.sizeBytes);
-  assert.ok(transactions <= 8, `${transactions} transactions`);
+  assert.ok(counts.transactions <= 8, `${counts.transactions} transactions`);
 });
 
 test("a damaged piece among those that were read ahead ends the part before it", async (t) => {

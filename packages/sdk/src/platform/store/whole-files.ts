@@ -3,7 +3,7 @@ import { toHex } from "../../base/bytes.ts";
 import { BrowserQuota } from "./browser-quota.ts";
 import { FILE, type IndexEntry, indexKey, REFUSAL, recordsUnder } from "./indexeddb-records.ts";
 import { locatePieces, type PieceLocation, readJoinedPiece } from "./joined-pieces.ts";
-import { hasPieces, readPieces, store } from "./listed-files.ts";
+import { readPieces, store } from "./listed-files.ts";
 
 /*
  * The records of complete files, as the Service Worker reads and writes them. Browsers read one Blob several times as fast
@@ -42,16 +42,23 @@ export async function findPieces(hashes: readonly string[]): Promise<(Uint8Array
   return Promise.all(hashes.map(find));
 }
 
-/** The keys of the records that have these pieces; undefined if one is missing. Their bytes are not read. */
-export async function recordsWith(hashes: readonly string[]): Promise<ReadonlySet<string> | undefined> {
-  if (await hasPieces(hashes)) return new Set(hashes);
+/** For each piece, the key of the record that has it. Its bytes are not read. */
+export async function recordKeys(hashes: readonly string[]): Promise<(string | undefined)[]> {
+  const own = await store("readonly", (records) => storedAmong(records, hashes));
+  if (!own.has(undefined)) return [...hashes];
   const locations = await joinedPieces();
-  const files = hashes.map((hash) => locations.get(hash)?.[0]);
-  const stored = await store("readonly", (records) => storedAmong(records, new Set([...hashes, ...files])));
-  const keys = hashes.map((hash, at) => (stored.has(hash) ? hash : (files[at] ?? hash)));
-  return keys.every((key) => stored.has(key)) ? new Set(keys) : undefined;
+  const keys = hashes.map((hash) => (own.has(hash) ? hash : locations.get(hash)?.[0]));
+  const stored = await store("readonly", (records) => storedAmong(records, new Set(keys)));
+  return keys.map((key) => (stored.has(key) ? key : undefined));
 }
 
+/** The keys of the records that have these pieces; undefined if one is missing. */
+export async function recordsWith(hashes: readonly string[]): Promise<ReadonlySet<string> | undefined> {
+  const keys = await recordKeys(hashes);
+  return keys.every((key) => key !== undefined) ? new Set(keys) : undefined;
+}
+
+/** Has undefined if one is missing. */
 async function storedAmong(
   records: IDBObjectStore,
   keys: Iterable<string | undefined>,

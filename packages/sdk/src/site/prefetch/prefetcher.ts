@@ -250,7 +250,9 @@ export class Prefetcher {
     const before = [...this.#fetching.keys()];
     this.#fetching = new Map(chosen.map((candidate) => [candidate[2].url, candidate]));
     const urls = [...this.#fetching.keys()];
-    if (this.#isListOutdated || String(urls) !== String(before)) this.#parts.source.fetchInBackground(urls);
+    if (!this.#isListOutdated && String(urls) === String(before)) return;
+    this.#parts.source.fetchInBackground(urls);
+    this.#parts.site?.onFetching?.(urls);
     this.#isListOutdated = false;
   }
 

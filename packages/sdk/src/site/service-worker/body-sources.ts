@@ -53,10 +53,34 @@ export class BodySources {
   }
 
   async fromStoreOrLeader(range: ByteRange): Promise<StoredPart | BodyPart | undefined> {
+    return (await this.#fromStore(range)) ?? (await this.#leader.fetch(range));
+  }
+
+  #fromStore(range: ByteRange): Promise<StoredPart | undefined> {
     const { listed, leaders } = this.#parts;
-    const onUsed = (used: ByteRange) =>
-      leaders.used(listed.manifest, { url: listed.listedUrl, ...used, from: "store" });
-    return (await storedPart(listed, range, onUsed)) ?? (await this.#leader.fetch(range));
+    return storedPart(listed, range, (used) =>
+      leaders.used(listed.manifest, { url: listed.listedUrl, ...used, from: "store" }),
+    );
+  }
+
+  /** The file from the store up to `storedEnd`, and from one response of the origin after that. Undefined if either fails. */
+  async storedStartAndRest(storedEnd: number): Promise<BodyPart | undefined> {
+    const [start, rest] = await Promise.all([
+      this.#fromStore({ start: 0, end: storedEnd }),
+      this.#restFromNetwork({ start: storedEnd, end: this.#parts.range.end }, true),
+    ]);
+    const cancel = () => {
+      start?.cancel();
+      rest?.cancel();
+    };
+    if (!start || !rest) return void cancel();
+    let position = 0;
+    const read = async () => {
+      const bytes = await (position < storedEnd ? start : rest).read();
+      position += bytes?.byteLength ?? 0;
+      return bytes;
+    };
+    return { read, cancel };
   }
 
   /** `match`: of the first network response; undefined for the rest of a body that has begun. */
@@ -108,17 +132,18 @@ export class BodySources {
 
   /**
    * Whole pieces from the network, since what was already sent must be followed by verified bytes. It ends where the store
-   * has pieces again, as after a seek in a video.
+   * has pieces again, as after a seek in a video, unless it `isLast`.
    */
-  async #restFromNetwork(rest: ByteRange): Promise<BodyPart | undefined> {
+  async #restFromNetwork(rest: ByteRange, isLast = false): Promise<BodyPart | undefined> {
     const { listed } = this.#parts;
     const { pieceBytes, sizeBytes } = listed;
     const compressed = await this.#compressedWhole(rest);
     if (compressed) return this.fromResponse(compressed, rest, undefined);
     // Without ranges, each gap would cost the whole file.
-    const range = this.#validation.ignoresRanges
-      ? rest
-      : { start: rest.start, end: await gapEnd(listed, rest) };
+    const range =
+      isLast || this.#validation.ignoresRanges
+        ? rest
+        : { start: rest.start, end: await gapEnd(listed, rest) };
     const start = range.start - (range.start % pieceBytes);
     const end = Math.min(sizeBytes, Math.ceil(range.end / pieceBytes) * pieceBytes);
     const response = await this.#validation.fetch({ range: `bytes=${start}-${end - 1}` });

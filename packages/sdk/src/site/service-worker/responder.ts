@@ -19,7 +19,7 @@ import type { KeepAlive } from "./keep-alive.ts";
 import { CHECK_PEERS_EVERY_MS, LeaderSource } from "./leader-source.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
-import { isStored, type StoredPart } from "./stored-part.ts";
+import { isStored, type StoredPart, storedStartBytes } from "./stored-part.ts";
 import { type OriginHeads, Validation } from "./validation.ts";
 
 /** An origin that takes longer for the probe is not waited for before peers are tried. */
@@ -27,6 +27,9 @@ const SLOW_PROBE_MS = second;
 
 /** A smaller file arrives as soon as the origin could say whether it is the listed one. */
 const MIN_PROBED_BYTES = 16 * KIB;
+
+/** Fewer stored bytes save less time than the two requests for the rest cost. */
+const MIN_RESUMED_BYTES = 256 * KIB;
 
 /** Browsers refuse these request destinations without a media type. */
 const NEEDS_TYPE = new Set(["style", "script"]);
@@ -40,6 +43,8 @@ export interface ResponderParts extends BodySourcesParts {
   readonly isPlayer: boolean;
   /** The browser can resume a download of its own, so a response is not made synthetic just to seed it. */
   readonly isDownload?: boolean;
+  /** A page has begun to prefetch the file, so the store may have its beginning, and the HTTP cache has none of it. */
+  readonly wasPrefetching?: boolean;
   /** A synthetic response's body has ended, which may have completed the file in the store. */
   readonly onBodyEnd?: () => void;
 }
@@ -80,6 +85,8 @@ export class Responder {
   async get(): Promise<PageResponse> {
     const known = this.#parts.heads.get(this.#listed);
     if (!known && !this.#isWorthProbing) return this.#fromNetwork();
+    const storedEnd = this.#parts.wasPrefetching ? await this.#prefetchedBytes() : 0;
+    if (storedEnd > 0) return this.#fromStoreAndOrigin(storedEnd);
     if (!known && this.#listed.isOptedIn) await within(ELEMENT_WAIT_MS, this.#leader.ready());
     if (!known && !this.#leader.hasPeers) return this.#fromNetwork();
     if (this.#needsAll) {
@@ -134,6 +141,26 @@ export class Responder {
     if (!(outcome instanceof Headers)) return this.#fromOutcome(outcome, early);
     const first = await (early ?? this.#sources.fromStoreOrLeader(this.#range));
     return first ? this.#synthesise(first, outcome) : this.#fromResponse(await this.#validation.fetchOwn());
+  }
+
+  /** How much of its beginning an unfinished prefetch has left; 0 if that is not worth a probe, or peers have the rest. */
+  async #prefetchedBytes(): Promise<number> {
+    const { sizeBytes, listedUrl } = this.#listed;
+    const isWhole = this.#range.end - this.#range.start === sizeBytes;
+    if (!isWhole || this.#validation.avoidsRanges || isPrecompressed(storedUrl(listedUrl))) return 0;
+    const bytes = await storedStartBytes(this.#listed);
+    if (bytes < MIN_RESUMED_BYTES || bytes === sizeBytes) return 0;
+    return (await this.#leader.hasAll(this.#range)) ? 0 : bytes;
+  }
+
+  /** The page gets its headers only once the origin has begun to send the rest, so that no later request can fail it. */
+  async #fromStoreAndOrigin(storedEnd: number): Promise<PageResponse> {
+    const resuming = this.#sources.storedStartAndRest(storedEnd).catch(() => undefined);
+    const outcome = await this.#validation.probe().catch(failure);
+    const first = await resuming;
+    if (first && outcome instanceof Headers) return this.#synthesise(first, outcome);
+    first?.cancel();
+    return outcome instanceof Headers ? this.#fromNetwork() : this.#fromOutcome(outcome);
   }
 
   /** The outcome of the page's own request, unless peers that have all of the file connect before it. */

@@ -9,6 +9,7 @@ import {
   fileKey,
   findPieces,
   readWholeFile,
+  recordKeys,
   recordsWith,
 } from "../../platform/store/whole-files.ts";
 import { resultWithin } from "../../platform/timers.ts";
@@ -149,6 +150,12 @@ export async function seemsStored(listed: ListedFile, { start, end }: ByteRange)
 export async function isAllStored(listed: ListedFile): Promise<boolean> {
   if (await wholeFileOf(listed)) return true;
   return (await isStored(listed, 0)) && (await inTime(recordsWith(namesOf(listed)))) !== undefined;
+}
+
+/** How many bytes of a file the store has without a gap, from its first on. They are not read. */
+export async function storedStartBytes(listed: ListedFile): Promise<number> {
+  const keys = (await inTime(recordKeys(namesOf(listed)))) ?? [undefined];
+  return keys.includes(undefined) ? keys.indexOf(undefined) * listed.pieceBytes : listed.sizeBytes;
 }
 
 /** How far ahead the store is searched for the end of a gap. */
