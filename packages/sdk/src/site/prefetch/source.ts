@@ -1,5 +1,3 @@
-import { isCompressible } from "../../base/http.ts";
-import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import { missingBytes } from "../../client/responses/missing-bytes.ts";
 import type { Manifests } from "../../client/session/manifests.ts";
 import type { OpenManifest } from "../../client/session/open-manifest.ts";
@@ -58,7 +56,7 @@ export class ManifestsSource implements PrefetchSource {
     const runs = new Map<OpenManifest, PieceRun[]>(this.#fetching.map((open) => [open, []]));
     for (const url of urls) {
       const [open, resource = 0] = this.#locate(url) ?? [];
-      if (open) runs.set(open, [...(runs.get(open) ?? []), ...runsOf(open.manifest, resource)]);
+      if (open) runs.set(open, [...(runs.get(open) ?? []), open.manifest.geometry.piecesOf(resource)]);
     }
     for (const [{ input, manifest }, own] of runs)
       input({ type: "background", content: manifest.content, runs: own });
@@ -70,17 +68,4 @@ export class ManifestsSource implements PrefetchSource {
     const resource = open?.live ? undefined : open?.manifest.find(url);
     return open && resource !== undefined ? [open, resource] : undefined;
   }
-}
-
-/**
- * The Service Worker completes a file whose start is stored with a range request, which servers do not compress. So the
- * first piece of a compressible file comes last, in case the visitor leaves early.
- */
-function runsOf(manifest: ManifestIndex, resource: number): PieceRun[] {
-  const { first, count } = manifest.geometry.piecesOf(resource);
-  if (count === 1 || !isCompressible(manifest.resource(resource).mediaType)) return [{ first, count }];
-  return [
-    { first: first + 1, count: count - 1 },
-    { first, count: 1 },
-  ];
 }
