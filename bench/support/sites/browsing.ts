@@ -7,8 +7,8 @@ import type { ObservedVisit, VisitName, VisitStats } from "./visits.ts";
 
 const FIRST_PAGE = "/";
 const SECOND_PAGE = "/second.html";
-/** The stay on every page but the first. What Rivulet requests in this time counts too. */
-const GLANCE_MS = 2000;
+/** The stay on every page but the first. What Rivulet requests in this time counts too, and it starts 2 s after `load`. */
+const GLANCE_MS = 4000;
 
 export interface Browsing {
   /** The stay on the first page, after it is done. */

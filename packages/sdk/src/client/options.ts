@@ -105,7 +105,10 @@ export interface RivuletOptions {
   readonly minBytes?: number;
 
   // Prefetching
-  /** How much a page, or each path of an SPA, may prefetch from peers. Video segments do not count. */
+  /**
+   * How much a page, or each path of an SPA, may prefetch from peers. Video segments do not count. With 0, a page with
+   * `data-worker` loads the engine only for a video, a marked element, a slow download, or a visitor who asks for it.
+   */
   readonly prefetchBytes?: number;
 
   // Upload limits

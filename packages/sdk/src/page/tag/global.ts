@@ -16,7 +16,7 @@ export interface RivuletGlobal {
   readonly RivuletError: typeof RivuletError;
   /** The instance that serves the page; undefined when an attribute is invalid. */
   current: BaseRivulet | undefined;
-  /** True once the Service Worker controls this page; false when there is none, or it will not take control. */
+  /** True once the Service Worker controls this page; false when there is none, or it will not take control. It waits for no peer. */
   controlled: Promise<boolean>;
   /** Reports the visitor's consent. With `data-consent="required"`, Rivulet does nothing until then. */
   allow(): void;
