@@ -179,19 +179,21 @@ for (const browser of ["Chromium", "Firefox"] as const)
     const { site, page } = await returned(t, browser, {
       files,
       records: 2,
-      flags: ["--set", "ignore-query=v"],
     });
     const stalled = { stallAfterBytes: MIB / 2 };
     site.origin.faults
       .set("/stalled.data", stalled)
       .set("/stalled.wasm", stalled)
       .set("/stalled.form", { ...stalled, headers: { "Content-Type": "application/x-www-form-urlencoded" } });
-    const seenBy = async (one: Page) => {
-      await one.evaluate(`{ ${RESPONSE_USES} }`);
+    const seenBy = async (one: Page, uses: string) => {
+      await one.evaluate(`{ ${uses} }`);
       return Object(await waitFor(() => one.evaluate("window.seen")));
     };
-    const seen = await seenBy(page);
+    // A query would make each request that of another file.
+    const seen = await seenBy(page, RESPONSE_USES.replace('"?" + requests++', '""'));
     for (const name of Object.keys(files)) assert.ok(site.origin.log.copies(`/${name}`) < 0.01, name);
-    for (const [use, expected] of Object.entries(await seenBy(await site.visit("/index.plain.html"))))
+    for (const [use, expected] of Object.entries(
+      await seenBy(await site.visit("/index.plain.html"), RESPONSE_USES),
+    ))
       await t.test(use, () => assert.deepEqual(seen[use], expected));
   });

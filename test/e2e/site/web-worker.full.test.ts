@@ -5,7 +5,7 @@ import { ffmpegFiles } from "#test/support/ffmpeg-wasm/packages.ts";
 import { holdResponses } from "#test/support/hold-responses.ts";
 import { stats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
-import { HEAD, openPreparedSite, STALL_BYTES } from "./support/first-visit.ts";
+import { HEAD, openPreparedSite } from "./support/first-visit.ts";
 import { WAITING_LINES } from "./support/waiting-lines.ts";
 
 const WASM = "core/ffmpeg-core.wasm";
@@ -56,13 +56,13 @@ test("ffmpeg.wasm on a CDN host comes from the first visitor to the second one's
   assert.deepEqual(await counted(first), { peerBytes: 0, originBytes: WASM_BYTES });
   assert.equal(sent(), WASM_BYTES);
 
-  site.stall([`/${WASM}`]);
+  site.slowDown([`/${WASM}`], 1000);
   const second = await site.visit("/index.html");
   await assertRan(second);
   const { peerBytes, originBytes } = await counted(second);
-  assert.ok(sent() <= STALL_BYTES + 1, `The origin sent ${sent()} bytes.`);
+  assert.ok(sent() <= WASM_BYTES / 4, `The origin sent ${sent()} bytes.`);
   assert.ok(originBytes <= sent(), `${originBytes} bytes are counted, and the origin sent ${sent()}.`);
-  assert.ok(peerBytes >= WASM_BYTES - STALL_BYTES && peerBytes <= WASM_BYTES, `${peerBytes} from the peer`);
+  assert.ok(peerBytes >= WASM_BYTES - sent() && peerBytes <= WASM_BYTES, `${peerBytes} from the peer`);
   assert.deepEqual(site.complaints(), []);
 });
 

@@ -1,9 +1,8 @@
-import { second } from "../base/time.ts";
 import { sleep } from "../platform/timers.ts";
 import { watchLargeLoads } from "./large-loads.ts";
 
-/** A page decodes, compiles or draws a large file for about this long, on all cores. */
-const DECODE_MS = second;
+/** A page decodes, compiles or draws a large file for about a second, on all cores. `IsSlow` notices its end a little late. */
+const DECODE_MS = 900;
 
 /** Asks the Service Worker for a message once a large download has begun after this time, in ms since 1970. */
 export interface ReturnedMessage {

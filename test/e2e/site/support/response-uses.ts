@@ -91,7 +91,7 @@ export const RESPONSE_USES = `
     let requests = 0;
     for (const [name, use] of Object.entries(uses)) {
       const controller = new AbortController();
-      const get = (file) => fetch(file + "?v=" + requests++, { signal: controller.signal });
+      const get = (file) => fetch(file + "?" + requests++, { signal: controller.signal });
       seen[name] = await outcome(use(get, (reason) => controller.abort(reason)));
     }
     window.seen = seen;

@@ -89,7 +89,7 @@ test("it also waits for the end of a download that is too fast for peers", async
   const download = sleep(1500).then(() => false);
   reportLargeLoad(FILE, () => download);
   await sleep(10_000);
-  assert.equal(times.engine, 700 + 1500 + 1000);
+  assert.equal(times.engine, 700 + 1500 + 900);
 });
 
 test("it does not wait for a slow one, nor for load", async (t) => {

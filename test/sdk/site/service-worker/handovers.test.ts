@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Handover, Handovers } from "#sdk/site/service-worker/handovers.ts";
+import { useVirtualTime } from "#test/support/client/virtual-time.ts";
 
 const FILE = "https://site.example/a.bin";
 
@@ -20,4 +21,18 @@ test("a page gets the record of its own latest response once that has its header
   handovers.offer("a", FILE, responding.promise);
   handovers.offer("a", FILE, Promise.reject(new TypeError()));
   assert.equal(await handovers.get("a", FILE), undefined);
+});
+
+test("a message that overtakes its request waits for it, but not for one that never comes", async (t) => {
+  useVirtualTime(t);
+  const handovers = new Handovers();
+  for (const [ms, url] of [
+    [10, "other"],
+    [50, FILE],
+  ] as const)
+    setTimeout(() => handovers.offer("a", url, Promise.resolve({})), ms);
+  await handovers.requested("a", FILE);
+  assert.equal(performance.now(), 50);
+  await handovers.requested("b", FILE);
+  assert.equal(performance.now(), 250);
 });

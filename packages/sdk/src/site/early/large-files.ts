@@ -32,13 +32,10 @@ export class LargeFiles {
     return this.#names.some((name) => (name.endsWith("/") ? path?.startsWith(name) : path === name));
   }
 
-  /**
-   * What the Service Worker knows of a file; undefined if none replies. If it is responding to this page's request for the file,
-   * it replies when that has its headers.
-   */
-  async ask(url: string): Promise<LargeFileReply | undefined> {
+  /** What the Service Worker knows of a file; undefined if none replies. */
+  async ask(url: string, isSent: boolean): Promise<LargeFileReply | undefined> {
     const worker = ownServiceWorker();
-    return worker && callServiceWorker(worker, { rivulet: "large", url, ...this.named }, minute);
+    return worker && callServiceWorker(worker, { rivulet: "large", url, isSent, ...this.named }, minute);
   }
 }
 

@@ -1,4 +1,5 @@
 import { second } from "../../base/time.ts";
+import { deferred, within } from "../../platform/timers.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { ServedFile } from "./messages.ts";
 
@@ -11,10 +12,13 @@ export interface Handover {
 
 /** A page asks as it sends its request. A Blob that is held keeps its space on disk. */
 const OFFER_MS = 10 * second;
+/** The request and the message take different ways, and either may arrive first. */
+const REQUEST_WAIT_MS = second / 5;
 
 /** What `rivulet-early.js` may take over of the latest response to each of its page's URLs. */
 export class Handovers {
   readonly #offers = new Map<string, Promise<Handover | undefined>>();
+  #change = deferred();
 
   /** Call it as a response is begun. */
   offer(pageId: string, url: string, responding: Promise<{ readonly handover?: Handover }>): void {
@@ -23,14 +27,24 @@ export class Handovers {
       ({ handover }) => handover,
       () => undefined,
     );
-    const withdraw = () => this.#offers.get(key) === offer && this.#offers.delete(key);
     this.#offers.set(key, offer);
-    void offer.then((handover) => (handover ? setTimeout(withdraw, OFFER_MS) : withdraw()));
+    this.#change.resolve();
+    this.#change = deferred();
+    void offer.then(() =>
+      setTimeout(() => this.#offers.get(key) === offer && this.#offers.delete(key), OFFER_MS),
+    );
   }
 
   /** Settles when that response has its headers. */
   async get(pageId: string, url: string): Promise<Handover | undefined> {
     return this.#offers.get(offerKey(pageId, url));
+  }
+
+  /** Settles when the page's request has arrived, or will not. */
+  async requested(pageId: string, url: string): Promise<void> {
+    const until = Date.now() + REQUEST_WAIT_MS;
+    while (!this.#offers.has(offerKey(pageId, url)) && Date.now() < until)
+      await within(until - Date.now(), this.#change.promise);
   }
 }
 
