@@ -36,3 +36,16 @@ test("a message that overtakes its request waits for it, but not for one that ne
   await handovers.requested("b", FILE);
   assert.equal(performance.now(), 250);
 });
+
+test("a response is stopped for the page's own read only if it can be no other request's", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const handovers = new Handovers();
+  const stopped: string[] = [];
+  const respond = (name: string) =>
+    handovers.offer("a", FILE, Promise.resolve({ handover: { taken: () => stopped.push(name) } as never }));
+  for (const names of [["first"], ["second"], ["fetch", "XMLHttpRequest"]]) {
+    names.forEach(respond);
+    await handovers.taken("a", FILE);
+  }
+  assert.deepEqual(stopped, ["first", "second"]);
+});

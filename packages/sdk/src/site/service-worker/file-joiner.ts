@@ -2,8 +2,13 @@ import { sequence } from "../../base/concurrency.ts";
 import { isSegmentPath } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { resumableBody } from "../../bodies/resumable-body.ts";
-import { FILE } from "../../platform/store/indexeddb-records.ts";
-import { fileKey, hasRoomToJoin, recordsWith, writeWholeFile } from "../../platform/store/whole-files.ts";
+import {
+  fileKey,
+  hasRoomToJoin,
+  recordKeys,
+  recordsWith,
+  writeWholeFile,
+} from "../../platform/store/whole-files.ts";
 import { sleep } from "../../platform/timers.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import type { KnownManifests, ListedFile } from "./listed-files.ts";
@@ -52,7 +57,7 @@ export class FileJoiner {
     const next = () => this.#waits.get(key)?.shift();
     for (let ms = next(); ms; ms = next()) {
       await sleep(ms);
-      if (this.#parts.heads.get(listed)?.isCached) return false;
+      if (this.#parts.heads.get(listed)?.isCached || (await isJoined(listed))) return false;
       if (await recordsWith(namesOf(listed))) return true;
     }
     return false;
@@ -68,7 +73,7 @@ export async function joinFile(listed: ListedFile, listedRoots: () => readonly U
   const { root, sizeBytes, pieceBytes } = listed;
   const [key, hashes] = [fileKey(root), namesOf(listed)];
   const sources = await recordsWith(hashes);
-  if (!sources || (await isJoined(sources, key)) || !(await hasRoomToJoin(sizeBytes))) return;
+  if (!sources || !(await hasRoomToJoin(sizeBytes))) return;
   const range = { start: 0, end: sizeBytes };
   // From a stream, so that browsers can keep a large Blob on disk.
   const body = resumableBody({ first: piecesPart(listed, range), range, next: async () => undefined });
@@ -78,7 +83,9 @@ export async function joinFile(listed: ListedFile, listedRoots: () => readonly U
   await writeWholeFile(key, { blob, file: { pieceBytes, hashes }, sources, replaced });
 }
 
-/** Two files may share pieces, so those of a joined file can be found in the other's record. */
-async function isJoined(sources: ReadonlySet<string>, key: string): Promise<boolean> {
-  return [...sources].every((source) => source.startsWith(FILE)) && (await recordsWith([key])) !== undefined;
+/** False too if a tab of an earlier release has stored its pieces again. */
+async function isJoined(listed: ListedFile): Promise<boolean> {
+  const [first = ""] = namesOf(listed, 0, 1);
+  const [record, ofFirst] = await recordKeys([fileKey(listed.root), first]);
+  return record !== undefined && ofFirst !== first;
 }
