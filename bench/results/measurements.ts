@@ -34,7 +34,7 @@ export const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   fileAtHalf: bench("internet first-visit --only bundle --down 25 --up 5 --runs 2"),
   // At 50 Mbit/s, a whole file from peers fills two slow cores.
   patientFile: bench("internet first-visit --only patientBundle --down 25 --up 5 --runs 2"),
-  returning: bench("internet first-visit --only returning --sizes 40M --browser chromium --runs 3"),
+  returning: bench("internet first-visit --only returning --runs 3"),
   filmStart: bench("internet first-visit --only filmStart --runs 3"),
   server: bench("audience --viewers 8000 --rate 150 --seconds 300"),
   serverParts: bench("audience --viewers 3000 --rate 150 --seconds 60 --parts"),

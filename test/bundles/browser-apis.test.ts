@@ -29,7 +29,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     "members of a player's objects, not of the browser",
   ],
   [
-    /^PerformanceResourceTiming\.\w+Size in (site\/(site|http-cache)|client\/bandwidth-history)/,
+    /^PerformanceResourceTiming\.\w+Size in (site\/(site|http-cache)|page\/tag\/tag-visit|client\/bandwidth-history)/,
     "only compared: undefined is not above 0",
   ],
   [

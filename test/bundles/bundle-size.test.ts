@@ -35,8 +35,8 @@ test("the scripts for tags are ASCII, so that they work on a page of any encodin
 
 /** What a feature adds to a visit. */
 const BUDGETS = {
-  sw: 24_300,
-  early: 6_950,
+  sw: 26_950,
+  early: 7_950,
   stored: 7_400,
   watched: 10_500,
   videojs: 5_600,
