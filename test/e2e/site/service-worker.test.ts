@@ -182,6 +182,8 @@ describe("a site's Service Worker", () => {
   it("serves a second visit from the store: not a byte of it leaves the origin", async () => {
     const page = viewer.page;
     await storedOnly(page, "/assets/video.bin");
+    // A page's last message, which names what it has stored, may be overtaken by the next page's request.
+    await controlled(page);
     stage.origin.log.reset();
     const got = await get(page, "/assets/video.bin");
     assert.deepEqual([got.hash, got.isMade], [stage.hashes.get("video.bin"), true]);

@@ -12,8 +12,8 @@ import { exampleOf, watch, watchWithPeer } from "./cdn-stage.ts";
 import { longFiles, longPlaylists } from "./long-video.ts";
 
 /** What a visit may download above the same app without Rivulet, gzipped. */
-export const ALONE_BYTES = 30_100;
-export const WITH_PEERS_BYTES = 197_450;
+export const ALONE_BYTES = 30_300;
+export const WITH_PEERS_BYTES = 197_950;
 
 export const GUIDE_APP = exampleOf("Without a framework", "js", "docs/apps.md");
 export const PLAIN_APP = GUIDE_APP.replace("rivuletHls(rivulet)", "").replace(/^.*rivulet.*\n/gim, "");

@@ -27,7 +27,7 @@ test("a message that overtakes its request waits for it, but not for one that ne
   useVirtualTime(t);
   const handovers = new Handovers();
   for (const [ms, url] of [
-    [10, "other"],
+    [10, `${FILE}.br`],
     [50, FILE],
   ] as const)
     setTimeout(() => handovers.offer("a", url, Promise.resolve({})), ms);
