@@ -6,13 +6,14 @@ import type { BrowserName } from "../browsers.ts";
 import { doneMs, fetching, fetchScript } from "./fetching-page.ts";
 import { launchFirefoxVisitor } from "./firefox-visitor.ts";
 import type { Home, LinkRates } from "./network.ts";
-import { numberIn, PreparedPage } from "./prepared-page.ts";
+import { PreparedPage } from "./prepared-page.ts";
 import { BYTES_OF, fieldsOf, isAsFast, type ReturnCell } from "./return-cells.ts";
 import type { Site } from "./site.ts";
 import { type InternetStage, type Measurements, SETTLE_MS } from "./stage.ts";
 import { type ProfileVisitor, Visitor } from "./visitor.ts";
 
 const RETURNS = 5;
+const MAX_FILLS = 4;
 /** Firefox's limit for an entry of its HTTP cache. Chromium's lies between the same two sizes of this round. */
 const CACHEABLE_BYTES = 50 * 2 ** 20;
 const LIFTED: LinkRates = { downMbit: 400, upMbit: 400 };
@@ -89,11 +90,15 @@ async function fillStore(page: Page, site: PreparedPage, sizeBytes: number, fetc
   await page.goto(site.urlOf("patient"));
   await page.waitForFunction("window.Rivulet?.current");
   if (!(await page.evaluate("Rivulet.controlled"))) throw new Error("No Service Worker controls the page.");
-  await page.evaluate(fetchScript(site.fileUrl, sizeBytes, fetch));
-  await doneMs(page);
-  // The response does not wait for the disk.
-  await numberIn(page, `navigator.storage.estimate().then(({ usage }) => usage >= ${sizeBytes})`);
-  await pause(3 * SETTLE_MS);
+  // The store leaves out pieces that come faster than the disk takes them.
+  for (let attempt = 0; attempt < MAX_FILLS; attempt++) {
+    await page.evaluate(`window.doneMs = 0; ${fetchScript(site.fileUrl, sizeBytes, fetch)}`);
+    await doneMs(page);
+    await pause(3 * SETTLE_MS + sizeBytes / WRITTEN_BYTES_PER_MS);
+    if (await page.evaluate(`navigator.storage.estimate().then(({ usage }) => usage >= ${sizeBytes})`))
+      return;
+  }
+  throw new Error("The store does not keep the file.");
 }
 
 async function inNewTab<Seen>(
