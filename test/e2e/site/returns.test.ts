@@ -96,6 +96,8 @@ for (const [browser, hasCdn] of casesOf([
       assert.deepEqual(site.complaints(), []);
     });
 
+    // For a while the Service Worker can still give this page the intact record.
+    await page.reload();
     for (const call of [`byFetch("${url}")`, `byFetch("${url}", "byob")`, `byXhr("${url}")`])
       await t.test(`a flipped bit in the record does not reach ${call.replace(url, "…")}`, async () => {
         await damageWholeFile(page, 3 * MIB);
