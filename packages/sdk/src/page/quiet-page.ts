@@ -16,7 +16,7 @@ export function pageLoaded(): Promise<unknown> {
   );
 }
 
-/** Resolves this long after `load`, or once the page has used the large downloads that have begun by then. */
+/** Resolves this long after `load`, and not before the page has used the large downloads that have begun by then. */
 export async function pageQuiet(ms: number): Promise<void> {
   const waits = [pageLoaded().then(() => sleep(ms))];
   const stop = watchLargeLoads((_, isSlow) => waits.push(isSlow(0).then(() => sleep(DECODE_MS))));

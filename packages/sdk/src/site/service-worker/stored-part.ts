@@ -149,7 +149,7 @@ export async function seemsStored(listed: ListedFile, { start, end }: ByteRange)
 /** Exact, because a player that has begun may have loaded just a file's two ends. */
 export async function isAllStored(listed: ListedFile): Promise<boolean> {
   if (await wholeFileOf(listed)) return true;
-  return (await isStored(listed, 0)) && (await inTime(recordsWith(namesOf(listed)))) !== undefined;
+  return (await isStored(listed, 0)) && (await storedStartBytes(listed)) === listed.sizeBytes;
 }
 
 /** How many bytes of a file the store has without a gap, from its first on. They are not read. */
